@@ -36,6 +36,8 @@ struct RegisterAgentRequest {
   # Replaces `network` without root. Earlier masters would take its addresses for cluster-wide ones.
   localNetwork @19 :Registry.AgentNetwork;
   fenceAfter @20 :Int64;          # Microseconds.
+  acceptsHome @21 :Bool;
+  isMoving @22 :Bool;
 }
 
 struct AgentRegistered {

@@ -245,7 +245,8 @@ Result<void> AgentInstance::open_on_node(const AgentOptions& options, Saved save
               },
           .attach_relay =
               [this](const AttachRelay& attach) {
-                admin->connections().attach(attach.master, relay::Ticket(attach.ticket));
+                admin->connections().attach(attach.master, relay::Ticket(attach.ticket),
+                                            attach.home);
               },
           .advertise = [this](runtime::SessionId session,
                               const Endpoint& master) { return advertise(session, master); },

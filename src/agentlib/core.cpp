@@ -90,6 +90,18 @@ void AgentCore::on_link_close(const Timestamp& at, LinkId link, const Error& why
   link_.on_close(at.now, link, why);
 }
 
+LinkId AgentCore::on_link_hold(const Timestamp& at, LinkId link, const Endpoint& home,
+                               const Error& why) {
+  if (link != link_.link()) return link;
+  if (is_registered() && why.code == Errc::overloaded) {
+    logger_.info("moving to another master", "from", link_.master(), "to", home);
+  } else if (is_registered()) {
+    logger_.warning("lost the master", "master", link_.master(), "why", why.message());
+  }
+  link_.on_hold(at.now, link, home);
+  return link_.link();
+}
+
 void AgentCore::on_message(const Timestamp& at, LinkId link, const wire::AgentMessage& message,
                            Effects& effects) {
   if (link != link_.link()) return;

@@ -51,6 +51,8 @@ class AgentCore {
 
   void on_link_open(const Timestamp&, LinkId, Effects&);
   void on_link_close(const Timestamp&, LinkId, const Error& why, Effects&);
+  // The link has ended, and `home` will open the one that this returns.
+  LinkId on_link_hold(const Timestamp&, LinkId, const Endpoint& home, const Error& why);
   void on_message(const Timestamp&, LinkId, const wire::AgentMessage&, Effects&);
   void on_oom_kills(const Timestamp&, const TaskKey&, std::uint32_t count, Effects&);
   void on_extra_ports(const TaskKey& key, const std::string& ports) {

@@ -21,7 +21,8 @@ AgentDriver::AgentDriver(runtime::Host& host, Launcher& launcher, Prober& prober
         if (pause_) return reload();
         feed([this](const Timestamp& at, Effects& effects) { core_.on_time(at, effects); });
       })),
-      executors_(host) {
+      executors_(host),
+      connection_(host, options_.link.masters, options_.link.seed, connection_observers()) {
   prober_.on_queue(lifeline_.guard([this](const TaskKey& key, std::uint64_t number, bool waits) {
     feed([&](const Timestamp& at, Effects&) { core_.on_check_queued(at, key, number, waits); });
   }));
@@ -39,10 +40,7 @@ std::unique_ptr<AgentDriver::Committer> AgentDriver::make_committer() {
       [this](const Error& error) { fail(error); });
 }
 
-AgentDriver::~AgentDriver() {
-  executors_.close_all(Error{Errc::unreachable, "the agent stops"});
-  if (session_) host_.transport().close(session_);
-}
+AgentDriver::~AgentDriver() { executors_.close_all(Error{Errc::unreachable, "the agent stops"}); }
 
 // Tasks of executors have no process, and the launcher does not know them.
 void AgentDriver::start_launcher(std::vector<TaskRow> known) {
@@ -113,6 +111,7 @@ void AgentDriver::set_volumes(const std::string& report) {
 void AgentDriver::set_masters(const std::vector<Endpoint>& masters) {
   options_.link.masters = masters;  // For the core that follows a full disk.
   core_.set_masters(masters);
+  connection_.set_masters(masters);
 }
 
 void AgentDriver::report_disk(const wire::DiskReport& report) {
@@ -129,48 +128,6 @@ bool AgentDriver::ask(const wire::AccessQuery& question) {
     is_asked = core_.on_access_query(question, effects);
   });
   return is_asked;
-}
-
-void AgentDriver::on_open(runtime::SessionId session, const Endpoint& peer) {
-  if (session != session_) return;
-  if (observers_.advertise) core_.set_endpoint(observers_.advertise(session, peer));
-  feed([&](const Timestamp& at, Effects& effects) {
-    core_.on_certificate(host_.transport().certificate_expiry(host_.wall_now()), effects);
-    core_.on_link_open(at, link_, effects);
-  });
-}
-
-void AgentDriver::on_message(runtime::SessionId session, Bytes message) {
-  if (session != session_) return;
-  auto decoded = wire::decode_agent_message(message.view());
-  if (!decoded) {
-    garbage_ += 1;
-    host_.transport().close(session);
-    return on_close(session, decoded.error());
-  }
-  if (const auto* token = decoded->get_if<wire::TaskToken>()) {
-    if (observers_.on_token) observers_.on_token(*token);
-    return;
-  }
-  if (const auto* run = decoded->get_if<wire::RunTask>()) {
-    const TaskKey key{run->framework, run->task};
-    if (core_.tasks().find(key) == nullptr) trace_.on_received(key, host_.wall_now());
-  }
-  feed([&](const Timestamp& at, Effects& effects) {
-    core_.set_reserve(checkpoint_->has_reserve());
-    if (decoded->is<wire::AgentPing>()) {
-      core_.on_certificate(host_.transport().certificate_expiry(host_.wall_now()), effects);
-    }
-    core_.on_message(at, link_, *decoded, effects);
-  });
-}
-
-void AgentDriver::on_close(runtime::SessionId session, const Error& why) {
-  if (session != session_) return;
-  session_ = runtime::SessionId();
-  feed([&](const Timestamp& at, Effects& effects) {
-    core_.on_link_close(at, std::exchange(link_, LinkId()), why, effects);
-  });
 }
 
 void AgentDriver::on_image_check(const TaskKey& key, const HealthCheck& check) {
@@ -218,37 +175,6 @@ void AgentDriver::on_problems(const std::vector<AgentProblem>& problems) {
 void AgentDriver::perform(Action action) {
   if (is_over_ || pause_) return;
   std::visit([this](const auto& one) { perform(one); }, action);
-}
-
-void AgentDriver::perform(const Dial& dial) {
-  if (session_) host_.transport().close(session_);
-  link_ = dial.link;
-  session_ = host_.transport().dial(dial.master, runtime::Lane::agent, *this);
-}
-
-void AgentDriver::perform(const Hang& hang) {
-  if (hang.link != link_) return;
-  host_.transport().close(std::exchange(session_, runtime::SessionId()));
-  link_ = LinkId();
-}
-
-void AgentDriver::perform(const Send& send) {
-  // Messages for an earlier link are dropped; those that still matter are sent again on this one.
-  if (send.link != link_ || !session_) return;
-  if (const auto* update = send.message.get_if<wire::AgentUpdate>()) {
-    wire::AgentUpdate complete = *update;
-    trace_.complete(complete, host_.wall_now());
-    host_.transport().send(session_, wire::encode(wire::AgentMessage(std::move(complete))));
-  } else if (const auto* request = send.message.get_if<wire::RegisterAgentRequest>()) {
-    wire::RegisterAgentRequest dated = *request;
-    dated.clock = host_.wall_now();
-    host_.transport().send(session_, wire::encode(wire::AgentMessage(std::move(dated))));
-  } else if (send.message.is<wire::AgentPong>()) {
-    const wire::AgentPong pong{.clock = host_.wall_now()};
-    host_.transport().send(session_, wire::encode(wire::AgentMessage(pong)));
-  } else {
-    host_.transport().send(session_, wire::encode(send.message));
-  }
 }
 
 void AgentDriver::perform(const Launch& launch) {
@@ -319,12 +245,9 @@ void AgentDriver::perform(const DeleteVolume& one) {
   host_.post([done = std::move(done)]() mutable { done(std::string()); });
 }
 
-void AgentDriver::perform(const AttachRelay& attach) {
-  if (observers_.attach_relay) observers_.attach_relay(attach);
-}
-
 void AgentDriver::perform(const Stopped&) {
   is_over_ = true;
+  connection_.close_all();
   alarm_->set(time_never);
   executors_.close_all(Error{Errc::unreachable, "the agent stops"});
   if (std::exchange(was_registered_, false)) observers_.on_registration(false);
@@ -343,7 +266,7 @@ void AgentDriver::fail(const Error& error) {
 
 void AgentDriver::disconnect() {
   executors_.close_all(Error{Errc::unreachable, "the agent's disk failed or is full"});
-  if (session_) host_.transport().close(std::exchange(session_, runtime::SessionId()));
+  connection_.close_all();
   link_ = LinkId();
   if (std::exchange(was_registered_, false)) observers_.on_registration(false);
 }
@@ -403,7 +326,7 @@ void AgentDriver::resume(Result<Saved> saved) {
 Metrics AgentDriver::metrics() const {
   const TaskCounters& tasks = core_.tasks().counters();
   using Kind = Metric::Kind;
-  return {
+  Metrics metrics = {
       {"cluster_agent_tasks", "Tasks that have not ended.", Kind::gauge,
        static_cast<double>(core_.tasks().open())},
       {"cluster_agent_tasks_kept", "Tasks that may not be forgotten yet, ended ones too.",
@@ -423,6 +346,8 @@ Metrics AgentDriver::metrics() const {
       {"cluster_agent_commits_total", "Groups of changes made durable.", Kind::counter,
        static_cast<double>(groups_ + committer_->groups())},
   };
+  for (Metric& metric : connection_.metrics()) metrics.push_back(std::move(metric));
+  return metrics;
 }
 
 }  // namespace cluster::agentlib

@@ -19,6 +19,7 @@
 #include "agentlib/health/prober.hpp"
 #include "agentlib/launch_trace.hpp"
 #include "agentlib/launcher.hpp"
+#include "agentlib/master_connection.hpp"
 #include "cluster/metrics.hpp"
 #include "runtime/committer.hpp"
 #include "runtime/host.hpp"
@@ -26,9 +27,7 @@
 
 namespace cluster::agentlib {
 
-class AgentDriver final : public runtime::SessionHandler,
-                          public LaunchObserver,
-                          public ExecutorPort {
+class AgentDriver final : public LaunchObserver, public ExecutorPort {
  public:
   struct Observers {
     std::function<void(bool is_registered)> on_registration;  // Called at each change.
@@ -52,6 +51,8 @@ class AgentDriver final : public runtime::SessionHandler,
     std::function<void(const wire::DiskVerdict&)> on_disk_verdict{};
     std::function<void(const wire::TaskToken&)> on_token{};
     std::function<void(const VolumeLease&)> on_lease{};  // Passes it to the tasks' supervisors.
+    // The agent has registered through another master than before, which may be the leader.
+    std::function<void(const Endpoint& home)> on_home{};
   };
 
   // `launcher` and `prober` must outlive this. The disk thread shares the checkpoint while it
@@ -90,13 +91,17 @@ class AgentDriver final : public runtime::SessionHandler,
   void set_variable(const std::string& name, std::string value) override;
 
   const AgentCore& core() const { return core_; }
+  const Endpoint& home() const { return home_; }     // That of the last registration.
   const Error& failure() const { return failure_; }  // Its code is `ok` if there was no failure.
   Metrics metrics() const;
 
  private:
-  void on_open(runtime::SessionId session, const Endpoint& peer) override;
-  void on_message(runtime::SessionId session, Bytes message) override;
-  void on_close(runtime::SessionId session, const Error& why) override;
+  MasterConnection::Observers connection_observers();
+  void on_open(runtime::SessionId session, const Endpoint& leader);
+  void on_message(const Bytes& message);
+  void on_hold(const Endpoint& home, const Error& why);
+  void on_close(const Error& why);
+  void on_registered();
   void on_image_check(const TaskKey& key, const HealthCheck& check) override;
   void on_task_ports(const TaskKey& key, const std::string& ports) override;
   void on_task_started(const TaskKey& key) override;
@@ -159,7 +164,8 @@ class AgentDriver final : public runtime::SessionHandler,
   std::map<std::string, std::string>
       variables_;  // `set_variable` set them; a new core gets them again.
   LinkId link_;
-  runtime::SessionId session_;
+  MasterConnection connection_;
+  Endpoint home_;
   bool was_registered_ = false;
   bool is_over_ = false;  // The driver has failed or was stopped.
   // Why the checkpoint is being reopened. Nothing else happens in the meantime.
@@ -184,6 +190,7 @@ void AgentDriver::feed(Input input) {
   alarm_->set(core_.deadline());
   if (core_.is_registered() == was_registered_) return;
   was_registered_ = core_.is_registered();
+  if (was_registered_) on_registered();
   observers_.on_registration(was_registered_);
 }
 

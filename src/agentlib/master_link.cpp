@@ -8,6 +8,8 @@ namespace cluster::agentlib {
 namespace {
 
 constexpr int silent_pings_max = 5;
+// The home is watched meanwhile, and a new leader may have thousands of agents to invite first.
+constexpr int held_timeouts_max = 6;
 // A refusal needs a person to act; frequent retries would only fill logs.
 constexpr Duration refused_pause = std::chrono::seconds(5);
 
@@ -29,7 +31,7 @@ MasterLink::MasterLink(LinkOptions options, Time now)
 }
 
 bool MasterLink::on_open(Time now, LinkId link) {
-  if (link != link_ || state_ != State::dialing) return false;
+  if (link != link_ || (state_ != State::dialing && state_ != State::held)) return false;
   state_ = State::registering;
   if (unreached_leader_ == target_) unreached_leader_.reset();
   deadline_ = now + options_.register_timeout;
@@ -45,6 +47,17 @@ void MasterLink::on_close(Time now, LinkId link, const Error& why) {
   // A busy leader was reached, and any other master would only name it again.
   wait(now, options_.retry_min);
   if (unreached_leader_ == target_) unreached_leader_.reset();
+}
+
+void MasterLink::on_hold(Time now, LinkId link, const Endpoint& home) {
+  if (!link || link != link_) return;
+  // If the new home fails too, the search must not return to the earlier one first.
+  if (home != target_) finder_.on_failure(target_);
+  state_ = State::held;
+  link_ = LinkId(++links_);
+  target_ = home;
+  deadline_ = now + options_.register_timeout * held_timeouts_max;
+  problem_ = "the master at " + to_string(target_) + " waits for a leader";
 }
 
 void MasterLink::on_registered(Time now, Duration ping_interval) {
@@ -93,6 +106,7 @@ void MasterLink::on_time(Time now, Effects& effects) {
       effects.now.push_back(Dial{.link = link_, .master = target_});
       return;
     case State::dialing:
+    case State::held:
     case State::registering:
       problem_ = "the master at " + to_string(target_) + " did not answer in time";
       return retry(now, finder_.on_failure(target_), effects);

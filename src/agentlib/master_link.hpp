@@ -16,6 +16,7 @@ struct LinkOptions {
   Duration retry_max = std::chrono::seconds(2);
   Duration register_timeout = std::chrono::seconds(10);
   std::uint64_t seed = 1;
+  bool accepts_home = true;  // False: it connects only to leaders, like an agent of release 1.0.
 };
 
 class MasterLink {
@@ -25,6 +26,8 @@ class MasterLink {
   // These ignore links that have ended. `on_open` returns true if the agent should register now.
   bool on_open(Time now, LinkId);
   void on_close(Time now, LinkId, const Error& why);
+  // Replaces the link with one that `home` will open without a dial.
+  void on_hold(Time now, LinkId, const Endpoint& home);
   void on_registered(Time now, Duration ping_interval);
   void on_redirect(Time now, const wire::AgentRedirect&, Effects&);
   void on_refused(Time now, std::string why, Effects&);
@@ -44,7 +47,7 @@ class MasterLink {
   const std::optional<Endpoint>& unreached_leader() const { return unreached_leader_; }
 
  private:
-  enum class State { waiting, dialing, registering, registered, over };
+  enum class State { waiting, dialing, held, registering, registered, over };
 
   void retry(Time now, Duration pause, Effects&);  // Closes the link first.
   void wait(Time now, Duration pause);
@@ -55,7 +58,7 @@ class MasterLink {
   Time deadline_;  // When the current state ends: to dial, or to give up.
   LinkId link_;
   std::uint64_t links_ = 0;
-  Endpoint target_;                       // The master that was dialed last.
+  Endpoint target_;                       // The home, or the master that was dialed last.
   std::optional<Endpoint> named_leader_;  // By the last redirect since a registration.
   std::optional<Endpoint> unreached_leader_;
   Duration silence_max_{};

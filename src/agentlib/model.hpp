@@ -186,6 +186,7 @@ struct DeleteVolume {  // A persistent volume, with its data.
 struct AttachRelay {  // A client waits at this master.
   Endpoint master;
   std::uint64_t ticket = 0;
+  std::optional<Endpoint> home{};  // It passes the session on if `master` cannot be reached.
   friend bool operator==(const AttachRelay&, const AttachRelay&) = default;
 };
 struct Stopped {

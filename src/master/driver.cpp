@@ -7,10 +7,10 @@
 
 #include "api/model/caller.hpp"
 #include "cluster/text.hpp"
-#include "master/agent_inbox.hpp"
 #include "master/follower.hpp"
 #include "master/handover.hpp"
 #include "master/history/annotator.hpp"
+#include "master/home/agent_sessions.hpp"
 #include "master/parts/access.hpp"
 #include "master/parts/proposals.hpp"
 #include "master/parts/sessions.hpp"
@@ -27,9 +27,6 @@ namespace {
 const std::size_t entry_size_max = LogOptions().entry_size_max;
 // Delay before a member that still leads starts a new core after a failed append.
 constexpr Duration lead_again_after = std::chrono::milliseconds(200);
-// See `MasterDriver::Impl::on_arrival`.
-constexpr Duration taking_max = std::chrono::milliseconds(5);
-constexpr std::size_t arrived_bytes_max = 256u << 20;
 
 // The result of a command whose term ends before it is known.
 Error stopped_leading() {
@@ -39,34 +36,21 @@ Error stopped_leading() {
 }  // namespace
 
 struct MasterDriver::Impl {
-  // Each lane has its own handler, which tells the driver the lane of a session.
-  struct LaneHandler final : runtime::SessionHandler {
-    LaneHandler(Impl& impl, Lane its_lane) : owner(impl), lane(its_lane) {}
-    void on_open(SessionId id, const Endpoint& peer) override {
-      Callback input = [this, id, shown = owner.peer_of(id, peer)]() mutable {
-        owner.session_opened(id, lane, std::move(shown));
-      };
-      if (lane != Lane::agent) return owner.run(std::move(input));
-      owner.inbox.on_open(id, std::move(input));
-      owner.on_arrival();
+  struct SchedulerLane final : runtime::SessionHandler {
+    explicit SchedulerLane(Impl& impl) : owner(impl) {}
+    void on_open(SessionId id, const Endpoint& from) override {
+      owner.run([this, id, peer = session_peer_of(owner.host.transport().peer(id), from)] {
+        owner.session_opened(id, Lane::scheduler, peer);
+      });
     }
-    void on_message(SessionId id, Bytes message) override {
-      const std::size_t size = message.size();
-      Callback input = [this, id, message = std::move(message)] {
-        owner.message(id, lane, message);
-      };
-      if (lane != Lane::agent) return owner.run(std::move(input));
-      owner.inbox.on_message(owner.host.now(), id, size, std::move(input));
-      owner.on_arrival();
+    void on_message(SessionId id, Bytes bytes) override {
+      owner.run(
+          [this, id, bytes = std::move(bytes)] { owner.message(id, Lane::scheduler, bytes); });
     }
     void on_close(SessionId id, const Error&) override {
-      Callback input = [this, id] { owner.session_closed(id); };
-      if (lane != Lane::agent) return owner.run(std::move(input));
-      owner.inbox.on_close(owner.host.now(), id, std::move(input));
-      owner.on_arrival();
+      owner.run([this, id] { owner.session_closed(id); });
     }
     Impl& owner;
-    const Lane lane;
   };
 
   // Wraps continuations and observers of the log: they run on the node thread, and only while this
@@ -99,8 +83,9 @@ struct MasterDriver::Impl {
       });
     });
     again = host.make_alarm([this] { run([this] { begin(); }); });
-    for (LaneHandler* handler : {&agents, &schedulers}) {
-      if (options.serves_tasks) host.transport().serve(listener, handler->lane, handler);
+    if (options.serves_tasks) {
+      agents.serve();
+      host.transport().serve(listener, Lane::scheduler, &schedulers);
     }
     registry.subscribe(lifeline.guard([this](Position at, const std::vector<ClusterEvent>& events) {
       // Only an input that waits needs a copy of the events.
@@ -113,9 +98,7 @@ struct MasterDriver::Impl {
   }
 
   ~Impl() {
-    for (const LaneHandler* handler : {&agents, &schedulers}) {
-      host.transport().serve(listener, handler->lane, nullptr);
-    }
+    host.transport().serve(listener, Lane::scheduler, nullptr);
     for (const auto& [id, receive] : std::exchange(inner, {})) receive(nullptr);
   }
 
@@ -140,23 +123,26 @@ struct MasterDriver::Impl {
     alarm->set(std::min(pings.deadline(), core ? core->deadline() : time_never));
   }
 
-  // Handles what agents send, in order and a few milliseconds at a time. When thousands of them
-  // register at a new leader, that takes seconds, in which this thread must hear the other masters
-  // and send its heartbeats.
-  void on_arrival() {
-    // Reading no faster than this makes the agents wait.
-    if (inbox.bytes() > arrived_bytes_max) run(inbox.take());
-    if (!std::exchange(is_taking, true)) take_later();
+  AgentSessions::Owner as_owner() {
+    return {
+        .view = [this] { return masters_view(); },
+        .run = [this](Callback input) { run(std::move(input)); },
+        .on_open = [this](SessionId id,
+                          SessionPeer peer) { session_opened(id, Lane::agent, std::move(peer)); },
+        .on_message = [this](SessionId id, const Bytes& in) { message(id, Lane::agent, in); },
+        .on_close = [this](SessionId id) { session_closed(id); }};
   }
 
-  void take_later() {
-    host.post(lifeline.guard([this] {
-      const Time until = host.now() + taking_max;
-      while (!inbox.empty() && host.now() < until) run(inbox.take());
-      if (!inbox.admits_agents()) host.transport().defer_agents(4 * taking_max);
-      is_taking = !inbox.empty();
-      if (is_taking) take_later();
-    }));
+  MastersView masters_view() {
+    update_members();
+    MastersView view{.own_term = core && writer ? writer->term() : 0};
+    for (const Peer& member : options.members) {
+      view.members.push_back(member.id);
+      if (member.id != leadership.leader) continue;
+      view.leader = member.id;
+      view.leader_endpoint = member.endpoint;
+    }
+    return view;
   }
 
   template <class F>
@@ -195,6 +181,7 @@ struct MasterDriver::Impl {
     if (bytes.size() > runtime::message_size_max) {
       return logger.error("a message is too large to be sent", "bytes", bytes.size());
     }
+    if (to_agent != nullptr) return agents.send(send.session, std::move(bytes));
     host.transport().send(send.session, std::move(bytes));
   }
 
@@ -210,7 +197,7 @@ struct MasterDriver::Impl {
     if (pings.deadline() > host.now()) return;
     const Bytes ping = wire::encode(wire::AgentMessage(wire::AgentPing{}));
     for (const SessionId id : pings.take_due(host.now())) {
-      if (sessions.contains(id)) host.transport().send(id, ping);
+      if (sessions.contains(id)) agents.send(id, ping);
     }
   }
 
@@ -218,8 +205,7 @@ struct MasterDriver::Impl {
 
   void end_session(SessionId id) {
     sessions.erase(id);
-    inbox.forget(id);
-    if (!is_inner(id)) return host.transport().close(id);
+    if (!is_inner(id)) return agents.close(id);  // It also closes those of other lanes.
     if (auto session = inner.extract(id)) session.mapped()(nullptr);
   }
 
@@ -278,6 +264,7 @@ struct MasterDriver::Impl {
     leadership = now;
     handover.reset(host.now());
     if (writer && (!now.is_self || now.term != writer->term())) step_down();
+    agents.refresh();
     begin();
   }
 
@@ -311,6 +298,7 @@ struct MasterDriver::Impl {
                                   counters, absences);
     for (const auto& [id, open] : sessions) core->opened(moment(), id, open.lane, open.peer);
     report_leading();
+    agents.refresh();
   }
 
   void step_down() {
@@ -320,6 +308,7 @@ struct MasterDriver::Impl {
     if (!core) return;
     batcher.flush();
     proposals.end(stopped_leading());
+    agents.refresh();
     act([this](Effects& effects) { core->stop(leader(), effects); });
     counters = core->counters();
     absences = core->absences();
@@ -346,6 +335,7 @@ struct MasterDriver::Impl {
     const std::size_t now = replog::removed_members(log, removed).size();
     if (now == announced_removals) return;
     announced_removals = now;
+    agents.refresh();
     const bool is_enforced = registry::AccessControl(registry.state()).is_enforced();
     for (const auto& [id, open] : std::map(sessions)) {
       if (close_if_removed(id) || !open.takes_verdicts) continue;
@@ -387,14 +377,8 @@ struct MasterDriver::Impl {
     return true;
   }
 
-  SessionPeer peer_of(SessionId id, const Endpoint& from) {
-    const runtime::PeerIdentity& peer = host.transport().peer(id);
-    return {.is_private = peer.is_authenticated || is_loopback(from),
-            .has_certificate = peer.is_authenticated,
-            .caller = caller_of(peer.names, !peer.members.empty(), to_string(from))};
-  }
-
   void session_opened(SessionId id, Lane lane, SessionPeer peer) {
+    if (!core && lane == Lane::agent && is_carried(id)) return;  // Its term has ended.
     if (sessions.size() >= options.limits.sessions_max) {
       ++sessions_refused;
       return end_session(id);
@@ -421,9 +405,11 @@ struct MasterDriver::Impl {
       if (core && call != nullptr) return handle_confirmed(id, *message);
     } else if (core && message && message->template is<wire::LeaseRenewal>()) {
       return handle_confirmed(id, *message);
-    } else if (!core && message) {
+    } else if (message) {
       const auto* request = message->template get_if<wire::RegisterAgentRequest>();
-      if (request != nullptr) consider_handover(id, *request);
+      if (!core && request != nullptr) consider_handover(id, *request);
+      if (request != nullptr && request->accepts_home && agents.offer_home(id))
+        return end_session(id);
     }
     act([&](Effects& effects) {
       if (core && message) return core->on(moment(), id, *message, effects);
@@ -487,8 +473,11 @@ struct MasterDriver::Impl {
   MasterOptions options;  // `members` is updated from the log's members.
   const Logger logger;
 
-  LaneHandler agents{*this, Lane::agent};
-  LaneHandler schedulers{*this, Lane::scheduler};
+  AgentSessions agents{host, listener,
+                       HomeOptions{options.self, options.cluster, options.agent_timeout,
+                                   options.ping_interval, options.limits.sessions_max},
+                       as_owner()};
+  SchedulerLane schedulers{*this};
   struct OpenSession {
     Lane lane{};
     SessionPeer peer;
@@ -524,8 +513,6 @@ struct MasterDriver::Impl {
   Absences absences;           // As of the last core, and of what was applied since.
   std::vector<std::function<void(bool)>> observers;
 
-  AgentInbox inbox;
-  bool is_taking = false;  // `take_later` was called.
   std::deque<Callback> inputs;
   bool busy = false;
   std::unique_ptr<runtime::Alarm> alarm;
@@ -541,7 +528,7 @@ MasterDriver::~MasterDriver() = default;
 
 bool MasterDriver::is_leading() const { return impl_->core != nullptr; }
 
-std::size_t MasterDriver::backlog() const { return impl_->inbox.size(); }
+std::size_t MasterDriver::backlog() const { return impl_->agents.backlog(); }
 
 void MasterDriver::on_leading(std::function<void(bool leading)> observer) {
   observer(is_leading());
@@ -633,6 +620,7 @@ Metrics MasterDriver::metrics() const {
               of.permission_refused),
       counter("sessions_refused_total", "Sessions over the limit.", impl_->sessions_refused),
   };
+  for (Metric& metric : impl_->agents.metrics()) metrics.push_back(std::move(metric));
   if (impl_->core) {
     const Metrics living = impl_->core->metrics();
     metrics.insert(metrics.end(), living.begin(), living.end());

@@ -31,7 +31,7 @@ MasterRelay::MasterRelay(runtime::Host& host, runtime::ListenerId listener,
       hub_(
           host, listener,
           [this](const AgentId& agent, relay::Ticket ticket) { invite(agent, ticket); },
-          relay_limits_with_shares(service)) {
+          relay_limits_with_shares(service), [&master] { return master.leader(); }) {
   master_.on_leading(lifeline_.guard([this, &host](bool) { leading_since_ = host.now(); }));
 }
 

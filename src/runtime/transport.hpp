@@ -38,6 +38,8 @@ enum class Lane : std::uint8_t {
   // Newcomers and renewals (src/master/controllers/pki). Each end proves only that it has the key
   // of its certificate.
   enrollment = 10,
+  standby = 11,  // An agent's idle connection to a second master, which may become its home.
+  uplink = 12,   // A home master carries the sessions of its agents to the leader.
 };
 
 // True for the lanes between members of logs, where small messages overtake large ones.

@@ -68,6 +68,8 @@ void write_message(agent::AgentMessage::Builder out, const RegisterAgentRequest&
   }
   body.setFenceAfter(to_wire(message.fence_after));
   out.setClock(message.clock.time_since_epoch().count());
+  body.setAcceptsHome(message.accepts_home);
+  body.setIsMoving(message.is_moving);
   body.setRemovesVolumes(message.removes_volumes);
   write_items([&](unsigned n) { return body.initReserved(n); }, message.reserved);
 }
@@ -238,6 +240,8 @@ RegisterAgentRequest read_register(Decoding& decoding, agent::RegisterAgentReque
     request.network = read_fields<AgentNetwork>(decoding, in.getLocalNetwork());
   request.certificate = read_certificate_expiry(decoding, in);
   request.fence_after = read_duration(decoding, in.getFenceAfter(), "fence_after");
+  request.accepts_home = in.getAcceptsHome();
+  request.is_moving = in.getIsMoving();
   request.tasks.reserve(in.getTasks().size());
   for (auto task : in.getTasks()) request.tasks.push_back(read_agent_task(decoding, task));
   return request;

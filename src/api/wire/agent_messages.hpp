@@ -17,7 +17,7 @@
 //                         <-------------  RemoveAgentVolume  (until the agent has removed it)
 //   VolumeRemoval      ------------->
 //
-// A master that does not lead answers a registration with AgentRedirect and closes.
+// A master that does not lead becomes the agent's home, or answers with AgentRedirect and closes.
 #pragma once
 
 #include <cstdint>
@@ -79,6 +79,9 @@ struct RegisterAgentRequest {
   AgentNetwork network{};
   Duration fence_after{};  // Set only if all tasks that write to volumes obey its lease.
   WallTime clock{};  // The agent's wall clock when it sent this. None: this version does not say.
+  bool accepts_home = false;  // It knows the messages of home_messages.hpp.
+  // This connection was open during the agent's previous session, which this one continues.
+  bool is_moving = false;
   friend bool operator==(const RegisterAgentRequest&, const RegisterAgentRequest&) = default;
 };
 

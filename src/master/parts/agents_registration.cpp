@@ -116,7 +116,8 @@ void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& re
   if (const SessionId old = agents_[request.agent].session; old && old != id) {
     // The agent reconnected before we noticed that its old session had ended.
     parts_.sessions.find(old)->agent = AgentId();
-    on_away(at, request.agent, effects);
+    // A move to another home is like a registration on the same session.
+    if (!request.is_moving || !session_of(request.agent)) on_away(at, request.agent, effects);
     parts_.sessions.drop(at, old, effects);
   }
   session.agent = request.agent;
@@ -167,6 +168,9 @@ std::optional<Error> Agents::refusal_of_claim(Timestamp at,
       .claimant = is_connected ? link->second.claimant : claimant_of(*record),
       .is_connected = is_connected};
   if (link != agents_.end()) incumbent.heard = link->second.last_message;
+  // Each master may see the agent under another address.
+  if (request.is_moving && !is_other_holder(incumbent.claimant, claimant))
+    incumbent.claimant.holder.origin = claimant.holder.origin;
   const std::string why = claims_.refusal_of(at.now, request.agent, incumbent, claimant);
   if (why.empty()) return std::nullopt;
   parts_.activity.on_agent(request.agent);

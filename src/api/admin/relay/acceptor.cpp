@@ -12,6 +12,8 @@ namespace {
 // Clients ping every few seconds, and try to resume for 30 seconds.
 constexpr Duration client_silence_max = std::chrono::minutes(2);
 constexpr Duration resume_wait = std::chrono::seconds(35);
+// The leader waits four seconds for an agent, so a dial that hangs must not use them up.
+constexpr Duration detour_after = std::chrono::seconds(1);
 constexpr Duration expiry_interval = std::chrono::seconds(5);
 
 }  // namespace
@@ -51,10 +53,27 @@ void Acceptor::serve(runtime::ListenerId listener, const AgentId& self) {
   for (const auto& [lane, handler] : lanes_) host_.transport().serve(listener, lane, handler.get());
 }
 
-void Acceptor::attach(const Endpoint& master, Ticket ticket) {
-  if (attaching_.empty() && relayed_.empty()) alarm_->set(host_.now() + expiry_interval);
+void Acceptor::attach(const Endpoint& master, Ticket ticket, const std::optional<Endpoint>& home) {
   const SessionId session = host_.transport().dial(master, runtime::Lane::relay, *this);
-  attaching_[session] = {.ticket = ticket, .expires = host_.now() + resume_wait};
+  const Time expires = host_.now() + (home ? detour_after : resume_wait);
+  attaching_[session] = {.ticket = ticket, .expires = expires, .home = home};
+  wake_by(expires);
+}
+
+// The first dial continues. The ticket is valid once, so the slower session is refused.
+bool Acceptor::try_home(SessionId session) {
+  const auto found = attaching_.find(session);
+  if (found == attaching_.end()) return false;
+  const std::optional<Endpoint> home = std::exchange(found->second.home, std::nullopt);
+  if (!home) return false;
+  found->second.expires = host_.now() + resume_wait;
+  attach(*home, found->second.ticket);
+  return true;
+}
+
+void Acceptor::wake_by(Time at) {
+  wakes_at_ = std::min({wakes_at_, at, host_.now() + expiry_interval});
+  alarm_->set(wakes_at_);
 }
 
 void Acceptor::stop() {
@@ -102,6 +121,7 @@ void Acceptor::on_message(SessionId session, Bytes bytes) {
 }
 
 void Acceptor::on_close(SessionId session, const Error&) {
+  try_home(session);
   attaching_.erase(session);
   const auto connection = connection_of_.extract(session);
   if (!connection) return;
@@ -158,11 +178,15 @@ void Acceptor::expire() {
     }
     return ids;
   };
-  for (const SessionId session : expired(attaching_)) hang_up(session);
+  for (const SessionId session : expired(attaching_)) {
+    if (!try_home(session)) hang_up(session);
+  }
   for (const SessionId connection : expired(relayed_)) {
     fail(connection, {Errc::timed_out, "the client did not resume its connection"});
   }
-  if (!attaching_.empty() || !relayed_.empty()) alarm_->set(host_.now() + expiry_interval);
+  wakes_at_ = time_never;
+  for (const auto& [session, waiting] : attaching_) wake_by(waiting.expires);
+  if (!relayed_.empty()) wake_by(time_never);
 }
 
 }  // namespace cluster::relay

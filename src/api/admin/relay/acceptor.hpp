@@ -4,6 +4,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 
 #include "api/admin/relay/channel.hpp"
 #include "runtime/host.hpp"
@@ -30,7 +31,8 @@ class Acceptor final : private runtime::SessionHandler {
   ~Acceptor() override;
 
   void serve(runtime::ListenerId, const AgentId& self);  // Accepts direct connections.
-  void attach(const Endpoint& master, Ticket);           // Accepts a master's invitation.
+  // Accepts a master's invitation, through `home` if that master cannot be reached soon.
+  void attach(const Endpoint& master, Ticket, const std::optional<Endpoint>& home = {});
   void stop();  // Closes all connections without calling the handler.
 
   // These behave like the functions of `runtime::Transport`.
@@ -42,6 +44,7 @@ class Acceptor final : private runtime::SessionHandler {
   struct Attaching {
     Ticket ticket;
     Time expires{};
+    std::optional<Endpoint> home{};  // It has not been tried yet.
   };
   struct Relayed {
     Joined client;
@@ -57,6 +60,8 @@ class Acceptor final : private runtime::SessionHandler {
   void flush(Relayed&);
   void hang_up(SessionId);
   void fail(SessionId connection, const Error& why);
+  bool try_home(SessionId);  // Returns false if there is none to try.
+  void wake_by(Time);
   void expire();
 
   runtime::Host& host_;
@@ -67,6 +72,7 @@ class Acceptor final : private runtime::SessionHandler {
   std::map<SessionId, Relayed> relayed_;          // By the id of their first session.
   std::map<SessionId, SessionId> connection_of_;  // By the id of their current session.
   std::unique_ptr<runtime::Alarm> alarm_;
+  Time wakes_at_ = time_never;
   runtime::Lifeline lifeline_;
 };
 

@@ -9,15 +9,16 @@ namespace cluster::relay {
 namespace {
 
 constexpr Duration hub_tick = std::chrono::seconds(1);
-// Only a sender that ignores the window exceeds this, even with the headers of small messages.
-constexpr std::size_t hub_queue_max = 2 * window_size;
 
 }  // namespace
 
-Hub::Hub(runtime::Host& host, runtime::ListenerId listener, Invite invite, HubLimits limits)
+Hub::Hub(runtime::Host& host, runtime::ListenerId listener, Invite invite, HubLimits limits,
+         FindLeader find_leader)
     : host_(host),
       listener_(listener),
       invite_(std::move(invite)),
+      find_leader_(std::move(find_leader)),
+      forwarder_(host.transport(), limits.connections_max / 2),
       core_([&host] { return host.random_seed(); }, std::move(limits)),
       alarm_(host.make_alarm([this] { on_tick(); })) {
   host_.transport().serve(listener_, runtime::Lane::relay, this);
@@ -32,12 +33,18 @@ void Hub::on_open(SessionId session, const Endpoint& peer) {
 }
 
 void Hub::on_message(SessionId session, Bytes message) {
+  if (forwarder_.has(session)) return forwarder_.on_message(session, std::move(message));
+  if (const auto leader = find_leader_ && core_.is_new(session) ? find_leader_() : std::nullopt) {
+    if (const Ticket ticket = core_.release_if_foreign(session, message))
+      return forwarder_.attach(session, ticket, *leader);
+  }
   HubEffects effects;
   core_.on_message(host_.now(), session, message, effects);
   perform(std::move(effects));
 }
 
 void Hub::on_close(SessionId session, const Error& why) {
+  forwarder_.on_close(session, why);
   HubEffects effects;
   core_.close(session, why, effects);
   perform(std::move(effects));

@@ -4,7 +4,9 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 
+#include "api/admin/relay/forwarder.hpp"
 #include "api/admin/relay/hub_core.hpp"
 #include "cluster/metrics.hpp"
 #include "runtime/host.hpp"
@@ -15,8 +17,10 @@ class Hub final : private runtime::SessionHandler {
  public:
   // Sends the ticket to the agent, or calls `refuse`, perhaps inside this call.
   using Invite = std::function<void(const AgentId&, Ticket)>;
+  // Returns the leader if that is another master. Agents' unknown tickets are passed on to it.
+  using FindLeader = std::function<std::optional<Endpoint>()>;
 
-  Hub(runtime::Host&, runtime::ListenerId, Invite, HubLimits = {});
+  Hub(runtime::Host&, runtime::ListenerId, Invite, HubLimits = {}, FindLeader = {});
   Hub(const Hub&) = delete;
   Hub& operator=(const Hub&) = delete;
   ~Hub() override;  // Clients resume their connections through the next leader.
@@ -36,6 +40,8 @@ class Hub final : private runtime::SessionHandler {
   runtime::Host& host_;
   const runtime::ListenerId listener_;
   const Invite invite_;
+  const FindLeader find_leader_;
+  Forwarder forwarder_;
   HubCore core_;
   std::unique_ptr<runtime::Alarm> alarm_;
 };

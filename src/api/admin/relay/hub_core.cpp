@@ -36,11 +36,11 @@ void HubCore::on_message(Time now, SessionId id, const Bytes& bytes, HubEffects&
   const Message& message = *decoded;
 
   const bool is_client = !session.request.agent.empty();
-  const bool is_new = !is_client && !session.partner;
+  const bool is_first = is_new(id);
   if (is_client && session.partner) session.deadline = now + limits_.silence_max;
-  if (is_new && std::holds_alternative<Connect>(message)) {
+  if (is_first && std::holds_alternative<Connect>(message)) {
     connect(now, id, std::get<Connect>(message), effects);
-  } else if (is_new && std::holds_alternative<Attach>(message)) {
+  } else if (is_first && std::holds_alternative<Attach>(message)) {
     attach(now, id, std::get<Attach>(message).ticket, effects);
   } else if (is_client && std::holds_alternative<Ping>(message)) {
     effects.sends.emplace_back(id, bytes);
@@ -94,6 +94,20 @@ void HubCore::attach(Time now, SessionId id, Ticket ticket, HubEffects& effects)
   agent.deadline = time_never;
   const Joined joined{client.caller, client.request.channel, client.request.resumes};
   effects.sends.emplace_back(id, encode(joined));
+}
+
+Ticket HubCore::release_if_foreign(SessionId id, const Bytes& bytes) {
+  if (!is_new(id) || sessions_.at(id).caller.name == anonymous_peer) return {};
+  const auto message = decode(bytes);
+  const auto* shown = message ? std::get_if<Attach>(&*message) : nullptr;
+  if (shown == nullptr || !shown->ticket || tickets_.contains(shown->ticket)) return {};
+  sessions_.erase(id);
+  return shown->ticket;
+}
+
+bool HubCore::is_new(SessionId id) const {
+  const auto found = sessions_.find(id);
+  return found != sessions_.end() && found->second.request.agent.empty() && !found->second.partner;
 }
 
 bool HubCore::is_anonymous(Ticket ticket) const {
