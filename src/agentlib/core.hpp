@@ -120,6 +120,7 @@ class AgentCore {
   Time deadline() const;
   const Identity& identity() const { return identity_; }
   bool is_registered() const { return link_.is_registered(); }
+  const Endpoint& home() const { return link_.master(); }  // Only while it is registered.
   // True if the agent serves no cluster, or a master of a version without permissions.
   bool has_no_permissions() const {
     return options_.link.masters.empty() || (is_registered() && !hears_access_);

@@ -115,7 +115,8 @@ struct Trust {
   CLUSTER_FIELDS(authorities, signer, signing_key, revoked, masters, lifetime, step, epoch, version)
 };
 
-enum class Verb : std::uint8_t { hello, watch, join, renew, leave };
+// With `forward`, a master passes an agent's `renew` on to the leader.
+enum class Verb : std::uint8_t { hello, watch, join, renew, leave, forward };
 
 struct Request {
   Verb verb = Verb::hello;
@@ -127,7 +128,11 @@ struct Request {
   std::uint32_t step = 0;  // renew: see `IdentityRecord`.
   std::string version{};   // watch: responds once the trust has another one, or after `wait`.
   Duration wait{};
-  CLUSTER_FIELDS(verb, secret, endpoint, hostname, hosts, agent, step, version, wait)
+  bool wants_forwarding = false;  // renew: the sender's last one has not reached the leader.
+  std::string certificate{};      // forward: the agent has shown this, from the next address.
+  std::string from{};
+  CLUSTER_FIELDS(verb, secret, endpoint, hostname, hosts, agent, step, version, wait,
+                 wants_forwarding, certificate, from)
 };
 
 struct Response {
@@ -170,5 +175,6 @@ std::string problem_of_settings(const AuthoritySettings&);
 
 template <>
 struct cluster::Words<cluster::pki::Verb> {
-  static constexpr std::array<std::string_view, 5> all{"hello", "watch", "join", "renew", "leave"};
+  static constexpr std::array<std::string_view, 6> all{"hello", "watch", "join",
+                                                       "renew", "leave", "forward"};
 };

@@ -112,6 +112,14 @@ void Holder::add_master(const Endpoint& master) {
   wake();
 }
 
+void Holder::set_home(const Endpoint& master) {
+  {
+    const std::lock_guard lock(mutex_);
+    if (!state_->endpoint.empty() || std::exchange(home_, master) == master) return;
+  }
+  wake();
+}
+
 void Holder::set_endpoint(const Endpoint& endpoint) {
   const std::string text = to_string(endpoint);
   if (state()->endpoint == text) return;
@@ -172,7 +180,7 @@ void Holder::run() {
         update(channel, std::clamp<Duration>(share, std::chrono::seconds(1), exchange_timeout),
                watch_time, stop);
     lock.lock();
-    problem_ = updated ? "" : updated.error().context;
+    if (updated || !stop.stop_requested()) problem_ = updated ? "" : updated.error().context;
     // A wrong clock usually stays wrong for a long time.
     const bool is_lasting = !updated && updated.error().code == Errc::invalid_argument;
     const Duration longest = is_lasting ? watch_time : pause_max;
@@ -205,6 +213,7 @@ Result<void> Holder::update(Channel& channel, Duration timeout, Duration wait,
           .verb = Verb::watch, .version = known->trust.version, .wait = std::min(wait, left)};
     }
     if (!may_confirm) request.step = 0;
+    request.wants_forwarding = has_renewal_failed_;
     deadline += request.wait;
     auto done = exchange(channel, request, deadline, stop);
     deadline = std::min(deadline, host.now() + timeout);
@@ -225,6 +234,7 @@ Result<void> Holder::exchange(Channel& channel, const Request& request, Time dea
   if (masters.empty()) return Error{Errc::unreachable, "no address of a master is known"};
   // The watches are spread over the masters.
   std::swap(masters.front(), masters[host.random_seed() % masters.size()]);
+  if (const std::lock_guard lock(mutex_); home_) masters.insert(masters.begin(), *home_);
   if (const auto own = parse_endpoint(known->endpoint)) masters.insert(masters.begin(), *own);
   const bool is_routine = request.verb == Verb::renew && known->trust.step != 0 &&
                           known->confirmed_step == known->trust.step && is_due();
@@ -245,6 +255,7 @@ Result<void> Holder::exchange(Channel& channel, const Request& request, Time dea
                    .waits_for_leader = request.verb == Verb::leave},
                   stop);
   if (request.verb != Verb::watch) channel.disconnect();
+  if (request.verb == Verb::renew && !stop.stop_requested()) has_renewal_failed_ = !response;
   if (!response) return response.error();
   change([&](HolderState& next) {
     // Another thread may have got a later response.

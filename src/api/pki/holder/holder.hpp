@@ -2,10 +2,12 @@
 // runtime of its own, so it works with any number of others. Any thread may call it.
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <stop_token>
 #include <thread>
 
@@ -45,6 +47,8 @@ class Holder final : public CertificateSource {
   void reload();  // Takes over what a later enrollment has stored.
 
   void add_master(const Endpoint&);
+  // Watches at an agent's home master, so that the death of another costs no handshake.
+  void set_home(const Endpoint&);
   // Sets a master's recorded address.
   void set_endpoint(const Endpoint&);
   // Remembers that this machine has an address which it advertises.
@@ -75,11 +79,13 @@ class Holder final : public CertificateSource {
   const std::shared_ptr<SharedCertificates> certificates_ = std::make_shared<SharedCertificates>();
   Runtime runtime_;
   std::mutex file_mutex_;
-  mutable std::mutex mutex_;  // Guards the next four, and is never held during IO.
+  mutable std::mutex mutex_;  // Guards the next five, and is never held during IO.
   std::shared_ptr<const HolderState> state_;
   std::string problem_;
+  std::optional<Endpoint> home_;
   std::stop_source interruption_;
   bool is_stopping_ = false;
+  std::atomic<bool> has_renewal_failed_ = false;
   std::condition_variable_any pause_;
   std::thread thread_;
 };

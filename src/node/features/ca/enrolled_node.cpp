@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "agentlib/agent_parts.hpp"
+#include "agentlib/core.hpp"
 #include "api/model/caller.hpp"
 #include "api/model/clocks.hpp"
 #include "api/pki/holder/holder.hpp"
@@ -165,6 +167,7 @@ Result<void> EnrolledNode::on_agent(const Agent& running) {
                      "; join with an empty directory, or adopt the agent's certificate"};
   }
   holder_->set_agent(agent.value());
+  agent_ = &running;
   hosts_.emplace(host_, *holder_, running);
   return {};
 }
@@ -194,6 +197,8 @@ void EnrolledNode::check() {
   }
   check_clock();
   check_address();
+  if (agent_ != nullptr && agent_->is_registered())
+    holder_->set_home(AgentParts::core(*agent_).home());
   if (hosts_) hosts_->check();
   ask_absent_members();
   alarm_->set(now + identity_check_interval);

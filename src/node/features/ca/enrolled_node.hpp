@@ -52,6 +52,7 @@ class EnrolledNode final : public NodeIdentity {
   std::function<Endpoint()> recorded_;
   std::string logged_address_;
   WallTime checked_at_ = host_.wall_now();
+  const Agent* agent_ = nullptr;
   std::optional<CertifiedHosts> hosts_;
   std::function<void(const Error&)> on_revoked_;
   std::function<std::vector<Endpoint>()> absent_members_;

@@ -14,6 +14,8 @@ constexpr std::size_t strangers_of_address_max = 128;
 constexpr Duration idle_max = std::chrono::seconds(10);
 constexpr Duration watch_time_max = std::chrono::minutes(1);
 constexpr Duration barrier_timeout = std::chrono::seconds(2);
+// Watches outlast an election, or each failover would cost every machine a handshake.
+constexpr Duration election_wait = std::chrono::seconds(3);
 constexpr Duration sweep_interval = std::chrono::milliseconds(500);
 constexpr Duration lookup_time_max = std::chrono::seconds(1);
 
@@ -38,6 +40,11 @@ Service::Service(runtime::ListenerId listener, master::ControllerParts parts,
       listener_(listener),
       trust_(parts.registry.state(), parts.log),
       lookups_(parts.host),
+      forwarder_(
+          parts.host.transport(), [this](SessionId id) { return is_master(id); },
+          [this](SessionId id, std::optional<Response> response) {
+            respond(id, response ? *std::move(response) : redirect());
+          }),
       alarm_(parts_.host.make_alarm([this] { on_alarm(); })) {
   parts_.host.transport().serve(listener_, runtime::Lane::enrollment, this);
   parts_.registry.subscribe(lifeline_.guard(
@@ -61,7 +68,10 @@ void Service::on_open(SessionId id, const Endpoint& peer) {
       return parts_.host.transport().close(id);
     strangers_.insert(peer.host);
   }
-  if (sessions_.empty()) alarm_->set(parts_.host.now() + sweep_interval);
+  if (sessions_.empty()) {
+    leaderless_since_ = time_never;
+    alarm_->set(parts_.host.now() + sweep_interval);
+  }
   sessions_.emplace(id, std::move(session));
 }
 
@@ -77,30 +87,64 @@ void Service::on_message(SessionId id, Bytes bytes) {
                         .roots = authority.or_empty().roots});
   }
   if (request->verb == Verb::watch) return watch(id, *request);
+  std::string key = session.key;
+  if (request->verb == Verb::forward) {
+    if (!is_master(id)) return drop(id);
+    key = net::fingerprint_of(request->certificate);
+    if (!is_agent_key(key)) return drop(id);
+    request->verb = Verb::renew;
+  } else {
+    request->certificate = parts_.host.transport().peer(id).unverified;
+    request->from = session.from;
+  }
   const ClusterState& state = parts_.registry.state();
   if (controllers_.find<Leader>() == nullptr ||
-      !is_from_agent(state, session.key, *request, parts_.host.wall_now()))
+      !is_from_agent(state, key, *request, parts_.host.wall_now()))
     return pass_to_leader(id, *request, {});
   // The holder of a short-lived certificate does not wait long.
   const Duration timeout = std::min(lookup_time_max, trust_.get().lifetime / 32);
-  lookups_.resolve(session.key, names_to_resolve(state, *request), timeout,
+  lookups_.resolve(key, names_to_resolve(state, *request), timeout,
                    [this, id, asked = *request](ResolvedNames addresses) {
                      pass_to_leader(id, asked, std::move(addresses));
                    });
+}
+
+bool Service::is_master(SessionId id) const {
+  const std::string key = net::fingerprint_of(parts_.host.transport().peer(id).unverified);
+  const auto known = documents::identities.find(parts_.registry.state(), id_of(key));
+  if (!known || known->key != key || known->info.is_revoked) return false;
+  return known->info.kind == IdentityKind::master &&
+         std::ranges::any_of(parts_.master.members(), [&](const Peer& member) {
+           return std::to_string(member.id.value()) == known->info.name;
+         });
+}
+
+bool Service::is_agent_key(const std::string& key) const {
+  const auto known = documents::identities.find(parts_.registry.state(), id_of(key));
+  return known && known->key == key && known->info.kind == IdentityKind::agent;
 }
 
 void Service::pass_to_leader(SessionId id, const Request& request, ResolvedNames addresses) {
   const auto session = sessions_.find(id);
   if (session == sessions_.end()) return;
   auto* leader = controllers_.find<Leader>();
-  if (leader == nullptr) return respond(id, redirect());
+  if (leader == nullptr) {
+    const auto other = parts_.master.leader();
+    if (!other || request.verb != Verb::renew || !request.wants_forwarding ||
+        session->second.is_stranger || !is_agent_key(session->second.key))
+      return respond(id, redirect());
+    Request forwarded = request;
+    forwarded.verb = Verb::forward;
+    return forwarder_.forward(id, std::move(forwarded), *other);
+  }
   leader->on_request(
-      request, parts_.host.transport().peer(id).unverified, session->second.from,
+      request, request.certificate, request.from,
       lifeline_.guard([this, id](Response response) { respond(id, std::move(response)); }),
       std::move(addresses));
 }
 
 void Service::on_close(SessionId id, const Error&) {
+  forwarder_.cancel(id);
   if (auto closed = sessions_.extract(id)) forget_stranger(closed.mapped());
 }
 
@@ -117,14 +161,15 @@ void Service::on_applied(const std::vector<ClusterEvent>& events) {
 void Service::on_alarm() {
   const Time now = parts_.host.now();
   const std::string version = trust_.get().version;
-  const bool has_leader = static_cast<bool>(parts_.log.leadership().leader);
+  leaderless_since_ =
+      parts_.log.leadership().leader ? time_never : std::min(leaderless_since_, now);
   for (auto next = sessions_.begin(); next != sessions_.end();) {
     const auto& [id, session] = *next++;
     if (!session.watched) {
       if (session.deadline <= now) drop(id);
     } else if (*session.watched != version || session.deadline <= now) {
       respond(id, news_for(session, *session.watched));
-    } else if (!has_leader) {
+    } else if (leaderless_since_ <= now - election_wait) {
       respond(id, redirect());
     }
   }
@@ -133,20 +178,25 @@ void Service::on_alarm() {
 
 // The barrier keeps a master that is behind from taking a revocation back.
 void Service::watch(SessionId id, const Request& request) {
-  if (!parts_.log.leadership().leader) return respond(id, redirect());
+  if (!parts_.log.leadership().leader) return on_barrier(id, request, false);
   parts_.log.read_barrier({.timeout = barrier_timeout})
       .then(lifeline_.guard([this, id, request](const Result<Position>& passed) {
-        const auto found = sessions_.find(id);
-        if (found == sessions_.end()) return;
-        if (!passed) return respond(id, redirect());
-        Session& session = found->second;
-        Response news = news_for(session, request.version);
-        if (news.code != 0 || news.trust || news.identity.is_revoked || request.wait <= Duration())
-          return respond(id, std::move(news));
-        forget_stranger(session);
-        session.watched = request.version;
-        session.deadline = parts_.host.now() + std::min(request.wait, watch_time_max);
+        if (sessions_.contains(id)) on_barrier(id, request, passed.has_value());
       }));
+}
+
+void Service::on_barrier(SessionId id, const Request& request, bool is_passed) {
+  Session& session = sessions_.at(id);
+  // A watch that only continues takes nothing back, so it may miss one barrier in an election.
+  const bool continues = std::exchange(session.has_passed_barrier, is_passed) &&
+                         request.wait > Duration() && request.version == trust_.get().version;
+  if (!is_passed && !continues) return respond(id, redirect());
+  Response news = news_for(session, request.version);
+  if (news.code != 0 || news.trust || news.identity.is_revoked || request.wait <= Duration())
+    return respond(id, std::move(news));
+  forget_stranger(session);
+  session.watched = request.version;
+  session.deadline = parts_.host.now() + std::min(request.wait, watch_time_max);
 }
 
 Response Service::news_for(const Session& session, const std::string& version) {

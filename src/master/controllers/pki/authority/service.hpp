@@ -11,6 +11,7 @@
 #include "master/control/host.hpp"
 #include "master/controllers/pki/authority/host_lookups.hpp"
 #include "master/controllers/pki/authority/leader.hpp"
+#include "master/controllers/pki/authority/renewal_forwarder.hpp"
 #include "master/replica/driver.hpp"
 #include "runtime/transport.hpp"
 
@@ -34,6 +35,7 @@ class Service final : private runtime::SessionHandler {
     bool is_stranger = true;  // Its key has no identity, as far as this session has shown.
     bool is_busy = false;     // A request is open.
     bool is_greeted = false;
+    bool has_passed_barrier = false;       // With its last watch.
     std::optional<std::string> watched{};  // The version of the trust that it has.
   };
 
@@ -42,8 +44,11 @@ class Service final : private runtime::SessionHandler {
   void on_close(SessionId, const Error&) override;
   void on_applied(const std::vector<ClusterEvent>&);
   void on_alarm();
+  bool is_master(SessionId) const;
+  bool is_agent_key(const std::string& key) const;
   void pass_to_leader(SessionId, const Request&, ResolvedNames);
   void watch(SessionId, const Request&);
+  void on_barrier(SessionId, const Request&, bool is_passed);
   Response news_for(const Session&, const std::string& version);
   void respond(SessionId, Response);
   void forget_stranger(Session&);
@@ -57,6 +62,8 @@ class Service final : private runtime::SessionHandler {
   std::multiset<std::string> strangers_;  // Their addresses.
   CurrentTrust trust_;
   HostLookups lookups_;
+  RenewalForwarder forwarder_;
+  Time leaderless_since_ = time_never;
   std::unique_ptr<runtime::Alarm> alarm_;
   runtime::Lifeline lifeline_;
 };
