@@ -259,6 +259,7 @@ Result<void> AgentInstance::open_on_node(const AgentOptions& options, Saved save
           .on_disk_verdict = [this](const auto& verdict) { disks->on(verdict); },
           .on_token = [this](const wire::TaskToken& token) { identities->on_token(token); },
           .on_lease = [this](const VolumeLease& lease) { store_lease(lease); },
+          .on_home = [this](const Endpoint& master) { set_home(master); },
       });
   identities = std::make_unique<TaskIdentities>(host, directory, driver->core(), *known_masters);
   sockets = std::make_unique<ExecutorSockets>(host, directory, *driver);

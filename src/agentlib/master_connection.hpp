@@ -16,7 +16,7 @@ namespace cluster::agentlib {
 
 class MasterConnection {
  public:
-  // None is called inside a method of this class, except `on_hold` or `on_close` if a send fails.
+  // None is called inside a method of this class.
   struct Observers {
     // A session begins on this connection, and the agent must register.
     std::function<void(runtime::SessionId, const Endpoint& leader)> on_open;

@@ -42,6 +42,7 @@ bool MasterLink::on_open(Time now, LinkId link) {
 void MasterLink::on_close(Time now, LinkId link, const Error& why) {
   if (link != link_ || state_ == State::over) return;
   problem_ = "no session with the master at " + to_string(target_) + ": " + why.message();
+  if (state_ != State::dialing && why.code == Errc::timed_out) silent_home_ = target_;
   if (state_ != State::dialing || why.code != Errc::overloaded)
     return wait(now, finder_.on_failure(target_));
   // A busy leader was reached, and any other master would only name it again.
@@ -102,6 +103,7 @@ void MasterLink::on_time(Time now, Effects& effects) {
       state_ = State::dialing;
       link_ = LinkId(++links_);
       target_ = finder_.next();
+      if (std::exchange(silent_home_, std::nullopt) == target_) target_ = finder_.next();
       deadline_ = now + options_.register_timeout;
       effects.now.push_back(Dial{.link = link_, .master = target_});
       return;

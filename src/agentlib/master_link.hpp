@@ -61,6 +61,7 @@ class MasterLink {
   Endpoint target_;                       // The home, or the master that was dialed last.
   std::optional<Endpoint> named_leader_;  // By the last redirect since a registration.
   std::optional<Endpoint> unreached_leader_;
+  std::optional<Endpoint> silent_home_;  // The next dial avoids it.
   Duration silence_max_{};
   std::string problem_;
 };

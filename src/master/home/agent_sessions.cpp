@@ -36,6 +36,11 @@ SessionPeer peer_with_origin(const wire::AgentOrigin& origin) {
           .caller = caller_of(origin.names, origin.is_member, origin.from)};
 }
 
+// An agent learns which address to advertise only from a connection that leaves its machine.
+bool hides_address(const Endpoint& from, const MastersView& view) {
+  return is_loopback(from) && view.leader && !is_loopback(view.leader_endpoint);
+}
+
 }  // namespace
 
 SessionPeer session_peer_of(const runtime::PeerIdentity& peer, const Endpoint& from) {
@@ -122,9 +127,7 @@ bool AgentSessions::offer_home(SessionId id) {
   bool is_adopted = false;
   feed_home([&](Time now, HomeEffects& effects) {
     if (view_.own_term != 0) return home_.add_direct(now, id, origin, effects);
-    // An agent learns which address to advertise from a connection that leaves its machine.
-    if (is_loopback(from) && !is_loopback(view_.leader_endpoint)) return;
-    is_adopted = home_.adopt(now, id, origin, effects);
+    is_adopted = !hides_address(from, view_) && home_.adopt(now, id, origin, effects);
   });
   return is_adopted;
 }
@@ -156,6 +159,10 @@ void AgentSessions::on_agent_open(SessionId id, runtime::Lane lane, const Endpoi
     return enqueue({.kind = AgentInput::Kind::open, .session = id, .origin = origin});
   }
   refresh();
+  // No leader examines an idle connection, so the certificates of users get none.
+  const bool is_user =
+      origin.has_certificate && !origin.is_member && !is_agent(peer_with_origin(origin).caller);
+  if (is_user || hides_address(peer, view_)) return host_.transport().close(id);
   feed_home([&](Time now, HomeEffects& effects) { home_.add_standby(now, id, origin, effects); });
 }
 
