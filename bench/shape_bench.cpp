@@ -22,8 +22,10 @@ constexpr const char* usage =
     "      the cost of one change beside so many other objects; the counts must ascend\n"
     "  shape_bench DIR churn AGENTS\n"
     "      changes, queries and failures in a full cluster of at least 10 agents\n"
+    "  shape_bench DIR failover AGENTS\n"
+    "      only its failover; OPENSSL_CONF=bench/shape/p384.cnf makes handshakes expensive\n"
     "  shape_bench DIR plain AGENTS\n"
-    "      only its failover, without TLS and permissions\n"
+    "      the same without TLS and permissions\n"
     "  shape_bench DIR fill AGENTS PROJECTS\n"
     "      the cost of deploying these projects, each of which needs 10 agents";
 
@@ -48,7 +50,8 @@ int main(int argc, char** argv) {
                          !counts.empty() &&
                          std::ranges::adjacent_find(counts, std::greater_equal<>()) == counts.end();
   const std::uint32_t projects_max = agents / bench::agents_per_project;
-  const bool is_churn = (mode == "churn" || mode == "plain") && counts.empty() && projects_max > 0;
+  const bool is_failover = mode == "failover" || mode == "plain";
+  const bool is_churn = (mode == "churn" || is_failover) && counts.empty() && projects_max > 0;
   const bool is_fill = mode == "fill" && counts.size() == 1 && counts[0] <= projects_max;
   if (!is_growth && !is_churn && !is_fill) bench::give_up(usage);
 
@@ -56,8 +59,9 @@ int main(int argc, char** argv) {
   bench::clean_up_on_signals(directory);
   bench::raise_file_limit();
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
-  if (mode == "churn" || is_fill) bench::use_tls();
-  if (is_churn) bench::measure_churn(directory, agents);
+  if (!is_growth && mode != "plain") bench::use_tls();
+  if (mode == "churn") bench::measure_churn(directory, agents);
+  if (is_failover) bench::measure_failover(directory, agents);
   if (is_fill) bench::measure_fill(directory, agents, counts[0]);
   if (is_growth) bench::measure_growth(directory, mode, agents, counts);
   std::filesystem::remove_all(directory);

@@ -9,14 +9,12 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "api/model/records.hpp"
 #include "api/wire/agent_messages.hpp"
 #include "cluster/runtime.hpp"
 #include "runtime/host.hpp"
-#include "runtime/transport.hpp"
 
 namespace bench {
 
@@ -28,6 +26,7 @@ class AgentBehaviour {
  public:
   virtual ~AgentBehaviour() = default;
   virtual void describe(wire::RegisterAgentRequest&) = 0;
+  virtual void on_registered(const Endpoint& home) = 0;
   // Sees each message of the master first.
   virtual std::optional<wire::AgentMessage> respond(const wire::AgentMessage&) = 0;
   virtual void before_start(std::function<void()> start) = 0;
@@ -37,10 +36,10 @@ class AgentBehaviour {
 };
 
 // All functions may be called from any thread but the runtime's.
-class SimulatedAgents final : public runtime::SessionHandler {
+class SimulatedAgents {
  public:
   SimulatedAgents(Runtime&, std::vector<Endpoint> masters);
-  ~SimulatedAgents() override;
+  ~SimulatedAgents();
 
   // Connects an agent that runs these tasks already.
   void add(const AgentId&, const Resources& total, const std::vector<TaskKey>& tasks = {},
@@ -64,43 +63,25 @@ class SimulatedAgents final : public runtime::SessionHandler {
     bool is_known = false;  // The master has acknowledged that it runs.
     bool is_healthy = false;
   };
-  struct Agent {
-    AgentId id;
-    Resources total;
-    runtime::SessionId session{};
-    bool is_registered = false;
-    std::unordered_map<TaskId, Task> tasks{};
-    std::unique_ptr<AgentBehaviour> behaviour{};
-  };
+  struct Agent;
 
-  void on_open(runtime::SessionId, const Endpoint&) override;
-  void on_message(runtime::SessionId, Bytes) override;
-  void on_close(runtime::SessionId, const Error&) override;
-
+  wire::RegisterAgentRequest describe(const Agent&) const;
+  void receive(Agent&, const wire::AgentMessage&);
   void on(Agent&, const wire::AgentRegistered&);
-  void on(Agent&, const wire::AgentRedirect&);
-  void on(Agent&, const wire::AgentRefused&);
-  void on(Agent&, const wire::RunTask&);
-  void on(Agent&, const wire::KillAgentTask&);
+  static void on(Agent&, const wire::RunTask&);
+  static void on(Agent&, const wire::KillAgentTask&);
   void on(Agent&, const wire::AgentUpdateAck&);
-  void on(Agent&, const wire::AgentPing&);
+  static void on(Agent&, const wire::AgentPing&);
   template <class Other>
   void on(Agent&, const Other&) {}
 
-  void dial_waiting();
-  void leave(Agent&);  // Closes its session and connects it again soon.
-  void report(Agent&, const TaskId&, const Task&);
+  static void report(Agent&, const TaskId&, const Task&);
   static TaskStatus status_of(const Agent&, const TaskId&, const Task&);
 
   runtime::Host& host_;
   const std::vector<Endpoint> masters_;
-  std::size_t next_master_ = 0;
-  std::optional<Endpoint> leader_;
   ClusterUid cluster_;
   std::vector<std::unique_ptr<Agent>> agents_;
-  std::unordered_map<runtime::SessionId, Agent*> sessions_;
-  std::vector<Agent*> waiting_;  // To be connected.
-  std::unique_ptr<runtime::Alarm> alarm_;
   std::atomic<std::uint32_t> registered_{0};
   std::atomic<std::uint64_t> registrations_{0};
   std::atomic<std::uint64_t> started_{0};

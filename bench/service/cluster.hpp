@@ -43,6 +43,7 @@ class ServedCluster {
   std::size_t leader();  // The index of the master that leads.
   std::uint64_t term();
   pid_t process(std::size_t master) const { return masters_[master]->id(); }
+  bool is_up(std::size_t master) const { return masters_[master] != nullptr; }
   void kill(std::size_t master) { masters_[master].reset(); }
 
   // Asks the leading master.

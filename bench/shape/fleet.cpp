@@ -30,6 +30,10 @@ class Fleet::Machine final : public AgentBehaviour {
     is_watched_ = false;
   }
 
+  void on_registered(const Endpoint& home) override {
+    if (std::exchange(home_, home) != home && client_) client_->set_home(home);
+  }
+
   std::optional<wire::AgentMessage> respond(const wire::AgentMessage& message) override {
     constexpr std::uint32_t pings_per_report = 5;
     if (const auto* run = message.get_if<wire::RunTask>()) return claim_volumes(*run);
@@ -106,6 +110,7 @@ class Fleet::Machine final : public AgentBehaviour {
   void follow() {
     runtime::Host& host = fleet_.cluster_.host();
     client_.emplace(host, fleet_.cluster_.endpoints());
+    client_->set_home(home_);
     const auto ask = [this, &host](wire::AdminBody request, Duration timeout) {
       const auto promise = std::make_shared<Promise<wire::AdminBody>>(host.delivery());
       auto observed = promise->op();
@@ -137,6 +142,7 @@ class Fleet::Machine final : public AgentBehaviour {
   bool is_watched_ = false;  // The leader wants disk reports.
   bool is_catching_up_ = false;
   std::uint64_t failures_ = 0;
+  Endpoint home_;
   VolumeReport volumes_;
   std::set<TaskId> running_;
   std::vector<std::function<void()>> starts_;

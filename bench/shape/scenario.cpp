@@ -1,5 +1,6 @@
 #include "bench/shape/scenario.hpp"
 
+#include <algorithm>
 #include <cstdio>
 #include <thread>
 
@@ -11,7 +12,7 @@
 namespace bench {
 namespace {
 
-using namespace std::chrono_literals;
+using namespace std::literals;
 
 // Runs five small jobs and replaces one small service each second.
 void churn(const std::stop_token& stop, Workload& workload) {
@@ -39,13 +40,14 @@ class Scenario {
     for (std::size_t i = 0; i < masters; ++i) probes_.emplace_back(cluster_.directory_of(i));
   }
 
-  void run() {
+  enum class Steps { all, failover };
+  void run(Steps steps) {
     step("fill", 1, [&](std::size_t) { tasks_ = workload_.deploy_services(fleet_); });
     step("queue", 1, [&](std::size_t) { workload_.queue_jobs(fleet_); });
     step("follow", 1, [&](std::size_t) { fleet_.follow_discovery(); });
     const std::jthread background(churn, std::ref(workload_));
     step("churn", 10, [](std::size_t) { std::this_thread::sleep_for(1s); });
-    if (uses_tls()) {
+    if (steps == Steps::all) {
       step("deployment", 9, [&](std::size_t i) { deploy(i); });
       step("job", 9, [&](std::size_t i) { run_job(i); });
       step("metrics", 5,
@@ -72,6 +74,7 @@ class Scenario {
     }
     const std::uint64_t term = cluster_.term();
     const std::uint64_t bytes = fleet_.discovery_bytes();
+    const double handshakes_before = handshakes();
     const auto begun = Clock::now();
     std::vector<double> times;
     for (std::size_t i = 0; i < repeats; ++i) {
@@ -83,15 +86,32 @@ class Scenario {
     leader_ = cluster_.leader();
     const pid_t leader = cluster_.process(leader_);
     const Pause pause = probes_[leader_].take_pause();
+    double follower_us = 0;  // The busiest one.
+    for (std::size_t i = 0; i < masters; ++i) {
+      if (i == leader_ || !cluster_.is_up(i)) continue;
+      follower_us = std::max(follower_us, processor_micros(cluster_.process(i)) - cpu_us.at(i));
+    }
     std::printf(
         "{\"bench\":\"shape\",\"step\":\"%s\",\"agents\":%u,\"tasks\":%ld,\"median_s\":%.4f,"
         "\"total_s\":%.3f,"
         "\"leader_cpu_s\":%.3f,\"pause_ms\":%.1f,\"pause_cpu_ms\":%.1f,\"leader_mb\":%.0f,"
+        "\"follower_cpu_s\":%.3f,\"handshakes\":%.0f,"
         "\"discovery_bytes_per_agent\":%lu,\"same_leader\":%s}\n",
         name, agents_, tasks_, median(times), elapsed,
         (processor_micros(leader) - cpu_us.at(leader_)) / 1e6, pause.wall_ms, pause.cpu_ms,
-        memory_mb(leader), (fleet_.discovery_bytes() - bytes) / fleet_.size(),
+        memory_mb(leader), follower_us / 1e6, handshakes() - handshakes_before,
+        (fleet_.discovery_bytes() - bytes) / fleet_.size(),
         cluster_.term() == term ? "true" : "false");
+  }
+
+  // Counts those of this process: of the agents, and of the client that makes the changes.
+  double handshakes() {
+    Metrics metrics;
+    runtime::run_on_node(cluster_.host(), [&] { metrics = cluster_.host().metrics(); });
+    const auto found =
+        std::ranges::find(metrics, "cluster_net_tls_handshakes_total"s, &Metric::name);
+    if (found == metrics.end()) give_up("the runtime does not count handshakes");
+    return found->value;
   }
 
   void deploy(std::size_t number) {
@@ -160,7 +180,11 @@ void measure_fill(const std::string& directory, std::uint32_t agents, std::uint3
 }
 
 void measure_churn(const std::string& directory, std::uint32_t agents) {
-  Scenario(directory, agents).run();
+  Scenario(directory, agents).run(Scenario::Steps::all);
+}
+
+void measure_failover(const std::string& directory, std::uint32_t agents) {
+  Scenario(directory, agents).run(Scenario::Steps::failover);
 }
 
 }  // namespace bench
