@@ -1,5 +1,6 @@
 #include "sim/network.hpp"
 
+#include <algorithm>
 #include <vector>
 
 namespace cluster::sim {
@@ -8,6 +9,47 @@ using runtime::Lane;
 using runtime::ListenerId;
 using runtime::SessionHandler;
 using runtime::SessionId;
+
+void Network::stall_sessions(ProcessId one, ProcessId other, Time until) {
+  for (const SessionId id : sessions_between(one, other)) {
+    for (Time& arrival : find(id)->last_arrival) arrival = std::max(arrival, until);
+  }
+}
+
+void Network::break_sessions(ProcessId one, ProcessId other) {
+  for (const SessionId id : sessions_between(one, other))
+    break_session(id, Errc::unreachable, "the connection was reset");
+}
+
+std::uint64_t Network::connections(ProcessId dialer) const {
+  const auto found = connections_.find(dialer);
+  return found == connections_.end() ? 0 : found->second;
+}
+
+std::vector<SessionId> Network::sessions_between(ProcessId one, ProcessId other) const {
+  std::vector<SessionId> found;
+  for (const auto& [number, session] : sessions_) {
+    if (!session.is_open || runtime::is_log_lane(session.lane)) continue;
+    if (std::minmax(session.process[0], session.process[1]) == std::minmax(one, other))
+      found.emplace_back(number * 2);
+  }
+  return found;
+}
+
+// Notifies both ends after a delay, except an end that closed the session itself.
+void Network::break_session(SessionId id, Errc code, const char* why) {
+  find(id)->is_open = false;
+  world_.after(between(world_.random(), faults.delay_min, faults.delay_max), [this, id, code, why] {
+    Session* found = find(id);
+    if (found == nullptr) return;
+    const Session session = std::move(*found);
+    erase(id);
+    for (SessionId end : {id, other_end(id)}) {
+      SessionHandler* handler = session.handler[end_of(end)];
+      if (handler != nullptr) handler->on_close(end, Error{code, why});
+    }
+  });
+}
 
 std::optional<Time> Network::resumes_at(ProcessId process) const {
   const auto paused = paused_.find(process);
@@ -145,11 +187,14 @@ void SimTransport::connect(SessionId dialer_end, const Endpoint& to) {
   SessionHandler* dialer = session.handler[0];
   if (handler == nullptr || is_cut) {
     network_.erase(dialer_end);
-    return dialer->on_close(dialer_end, Error{Errc::unreachable, is_cut ? "timed out" : "refused"});
+    return dialer->on_close(dialer_end, is_cut
+                                            ? Error{Errc::unreachable, "timed out"}
+                                            : Error{Errc::unsupported, "nobody serves the lane"});
   }
   session.process[1] = process_;
   session.handler[1] = handler;
   session.is_open = true;
+  network_.connections_[session.process[0]] += 1;
   handler->on_open(Network::other_end(dialer_end), Endpoint{});
   if (network_.find(dialer_end) != nullptr) dialer->on_open(dialer_end, to);
 }
@@ -168,11 +213,11 @@ bool SimTransport::send(SessionId id, Bytes message) {
   bool is_cut = network_.is_cut(process_, session.process[to]);
   bool is_datagram = runtime::is_log_lane(session.lane);
   if (is_cut && !is_datagram) {
-    break_session(id, Errc::unreachable, "the network was cut");
+    network_.break_session(id, Errc::unreachable, "the network was cut");
     return false;
   }
   if (!is_datagram && faults.break_permille > 0 && random.chance(faults.break_permille, 1000)) {
-    break_session(id, Errc::unreachable, "the connection was lost");
+    network_.break_session(id, Errc::unreachable, "the connection was lost");
     return false;
   }
   bool is_doubled = is_datagram && !is_cut && random.chance(faults.double_permille, 1000);
@@ -210,7 +255,7 @@ void SimTransport::close(SessionId id) {
   // The session is already broken, and the other end will be notified.
   if (!session->is_open) return;
   if (runtime::is_log_lane(session->lane)) {
-    return break_session(id, Errc::closed, "the peer closed it");
+    return network_.break_session(id, Errc::closed, "the peer closed it");
   }
   // Messages that were sent before still arrive.
   const SessionId other = Network::other_end(id);
@@ -219,23 +264,6 @@ void SimTransport::close(SessionId id) {
   const Time arrival =
       world.now() + between(world.random(), network_.faults.delay_min, network_.faults.delay_max);
   network_.deliver_in_order(std::max(arrival, session->last_arrival[to]), other, std::nullopt);
-}
-
-// Notifies both ends after a delay, except an end that closed the session itself.
-void SimTransport::break_session(SessionId id, Errc code, const char* why) {
-  network_.find(id)->is_open = false;
-  World& world = network_.world_;
-  world.after(between(world.random(), network_.faults.delay_min, network_.faults.delay_max),
-              [&network = network_, id, code, why] {
-                Network::Session* found = network.find(id);
-                if (found == nullptr) return;
-                const Network::Session session = std::move(*found);
-                network.erase(id);
-                for (SessionId end : {id, Network::other_end(id)}) {
-                  SessionHandler* handler = session.handler[Network::end_of(end)];
-                  if (handler != nullptr) handler->on_close(end, Error{code, why});
-                }
-              });
 }
 
 }  // namespace cluster::sim

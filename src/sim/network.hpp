@@ -13,6 +13,7 @@
 #include <optional>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "runtime/transport.hpp"
 #include "sim/world.hpp"
@@ -51,7 +52,13 @@ class Network {
 
   // Delivers nothing to the process until then.
   void pause(ProcessId process, Time until) { paused_[process] = until; }
+  // These affect the open sessions between two processes, except those of logs. What is sent on a
+  // stalled session arrives only at `until`, and neither end gets an error, as when packets vanish.
+  void stall_sessions(ProcessId, ProcessId, Time until);
+  void break_sessions(ProcessId, ProcessId);
 
+  // Counts the sessions that the process has opened. With TLS, each would cost a handshake.
+  std::uint64_t connections(ProcessId dialer) const;
   std::uint64_t messages() const { return messages_; }
   std::uint64_t lost() const { return lost_; }
 
@@ -80,6 +87,8 @@ class Network {
     return at == sessions_.end() ? nullptr : &at->second;
   }
   void erase(runtime::SessionId id) { sessions_.erase(id.value() / 2); }
+  std::vector<runtime::SessionId> sessions_between(ProcessId, ProcessId) const;
+  void break_session(runtime::SessionId, Errc code, const char* why);
   // Returns when the process runs again; none if it is not paused.
   std::optional<Time> resumes_at(ProcessId) const;
   // Delivers a message at `at`, or when the process at that end of the session resumes.
@@ -91,6 +100,7 @@ class Network {
 
   World& world_;
   std::map<ProcessId, Time> paused_;
+  std::map<ProcessId, std::uint64_t> connections_;
   std::set<std::pair<ProcessId, ProcessId>> cuts_;
   std::map<Endpoint, SimTransport*> listeners_;
   std::map<std::uint64_t, Session> sessions_;
@@ -122,7 +132,6 @@ class SimTransport final : public runtime::Transport {
 
  private:
   void connect(runtime::SessionId dialer, const Endpoint& to);
-  void break_session(runtime::SessionId, Errc code, const char* why);
 
   Network& network_;
   ProcessId process_;

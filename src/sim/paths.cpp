@@ -95,6 +95,8 @@ Paths rare_paths(WorkloadKind workload) {
               "a task ended as lost, supervisor_died",
               "an agent could not start tasks",
               "an agent crashed",
+              "an agent had a follower as its home",
+              "an agent reached a new leader through its home",
               "an agent was declared gone",
               "an agent was drained",
               "an agent was stopped",
@@ -108,6 +110,7 @@ Paths rare_paths(WorkloadKind workload) {
               "a machine failed",
               "a service was scaled by its rules",
               "an agent crashed",
+              "an agent reached a new leader through its home",
               "an agent was drained",
               "an instance was stopped"};
     case WorkloadKind::schedules:
@@ -171,6 +174,7 @@ Paths rare_paths(WorkloadKind workload) {
               "a version replaced another",
               "an abandoned upload was collected",
               "an agent got a subnet",
+              "an agent reached a new leader through its home",
               "an agent was evacuated",
               "an agent was revoked",
               "an evacuation was cancelled",
@@ -191,12 +195,18 @@ Paths harder_paths(WorkloadKind workload) {
       return {"a batch was retried",
               "a disk failed during a snapshot",
               "a framework failed over while its tasks were unreachable",
+              "a home crashed",
+              "a home was cut off",
+              "a home was paused",
               "a lost task was resumed",
               "a master was upgraded",
               "a wall clock jumped",
               "all agents were cut off",
               "an agent was cloned",
               "an agent was upgraded",
+              "an agent without homes registered",
+              "an uplink broke",
+              "an uplink stalled",
               "the leader lost all agents",
               "the masters were restored from an old backup"};
     case WorkloadKind::services:

@@ -17,6 +17,7 @@ struct BusyCluster {
     Duration task_time = Duration::max();  // Otherwise the job is a batch.
     std::uint32_t format = 0;
     int exit_code = 0;
+    bool uses_homes = true;
   };
   explicit BusyCluster(Shape shape) : cluster(world, network, options_of(shape)) {
     cluster.start_all();
@@ -41,7 +42,8 @@ struct BusyCluster {
                 [shape](auto&&...) {
                   return TaskPlan{.runs = shape.task_time, .exit = {.code = shape.exit_code}};
                 },
-            .format = shape.format};
+            .format = shape.format,
+            .uses_homes = shape.uses_homes};
   }
   void pass(Duration time) {
     const Time until = world.now() + time;
@@ -135,8 +137,8 @@ TEST_CASE("a machine that joins while its pool deletes it gets no tasks", "[sim]
   CHECK(late.machine->is_idle() == (state == PoolMachineState::deleting));
 }
 
-TEST_CASE("a leader without agents hands over once", "[sim][partition]") {
-  BusyCluster run({.agents = GENERATE(1u, 3u)});
+TEST_CASE("a leader that agents without homes cannot reach hands over once", "[sim][partition]") {
+  BusyCluster run({.agents = GENERATE(1u, 3u), .uses_homes = false});
   const std::uint64_t terms = run.cluster.terms();
   run.cluster.cut_agents_off(run.cluster.leader());
   run.pass(10s);

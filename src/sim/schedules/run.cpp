@@ -63,6 +63,7 @@ ScheduleRunPlan plan_of_schedules(std::uint64_t seed) {
   faults.machine = minutes(one_of(random, {0, 0, 120, 600}));
   faults.cut = minutes(one_of(random, {0, 0, 60, 300}));
   faults.pause = minutes(one_of(random, {0, 0, 60, 300}));
+  faults.home = faults.pause;
   faults.depose = minutes(one_of(random, {0, 0, 120}));
   faults.disk_error = minutes(one_of(random, {0, 0, 0, 300}));
   faults.gone = minutes(one_of(random, {0, 0, 0, 600}));

@@ -54,7 +54,7 @@ void TaskChecker::on_entry(Position at, const std::vector<ClusterEvent>& events,
     if (event.kind == ClusterEvent::Kind::agent_lost && expects_survival_ &&
         state.agents().size() > 1) {
       violated("agent " + event.agent.value() +
-               " was given up, although all were cut off together");
+               " was given up, although no fault has hit it alone");
     }
     if (event.kind == ClusterEvent::Kind::task_launched && event.message == launch_is_resumed) {
       reopened(event.task);

@@ -62,6 +62,7 @@ SimAgent& TaskCluster::add_agent() {
   agent.process = next_process(agent.name);
   agent.zone = std::to_string(agents_.size() % options_.zones);
   agent.is_old = options_.old_format != 0;
+  agent.uses_homes = options_.uses_homes;
   agent.fence_after = options_.fence_after * options_.pace;
   agent.disk.identity.agent = id_of(agent);
   agent.machine = std::make_unique<TaskMachine>(world_, checker_, options_.plan);
@@ -130,6 +131,9 @@ void TaskCluster::start(SimMaster& master) {
                             .on_report = [&master](const TaskKey& key, const TaskStatus& status) {
                               if (master.controllers) master.controllers->on_report(key, status);
                             }});
+  for (const runtime::Lane lane : {runtime::Lane::standby, runtime::Lane::uplink}) {
+    if (master.is_old) host.transport().serve(*listener, lane, nullptr);
+  }
   master.registry->subscribe([this, &master, last = Position()](
                                  Position at, const std::vector<ClusterEvent>& events) mutable {
     // A second call only moves tasks to the history, which the next entry's digest covers.
@@ -212,7 +216,8 @@ agentlib::CoreOptions TaskCluster::options_of(const SimAgent& agent) const {
                   .retry_min = milliseconds(50) * options_.pace,
                   .retry_max = milliseconds(500) * options_.pace,
                   .register_timeout = seconds(2) * options_.pace,
-                  .seed = agent.host->random_seed()};
+                  .seed = agent.host->random_seed(),
+                  .accepts_home = agent.uses_homes && !agent.is_old};
   options.hostname = agent.name;
   options.endpoint = {agent.name, port};
   options.total = options_.resources;

@@ -67,6 +67,7 @@ struct TaskClusterOptions {
   std::function<void()> on_restore{};
   bool checks_entries = true;  // The checker scans the state, which tests of costs cannot have.
   Duration fence_after{};      // Each agent begins with this, multiplied by `pace`.
+  bool uses_homes = true;      // Each agent begins with this.
 };
 
 struct SimMaster {
@@ -106,6 +107,7 @@ struct SimAgent {
   bool has_ended = false;   // Its driver has failed or was stopped, and must be started again.
   bool is_old = false;      // It runs the earlier version.
   Duration fence_after{};   // A change applies from its next start.
+  bool uses_homes = true;   // Likewise. False: it talks only to the leader, as in version 1.0.
 };
 
 struct MastersBackup {

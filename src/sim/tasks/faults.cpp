@@ -13,6 +13,8 @@ void add_harder_faults(TaskFaultPlan& plan, std::uint64_t seed) {
   Random random(seed ^ 0x4a2d);
   if (random.chance(1, 2)) plan.clock = milliseconds(random.chance(1, 2) ? 300 : 1500);
   if (random.chance(1, 2)) plan.snapshot = milliseconds(500);
+  if (random.chance(1, 2)) plan.home = milliseconds(500);
+  if (random.chance(1, 3)) plan.home_support = seconds(2);
 }
 
 TaskFaults::TaskFaults(World& world, Network& network, TaskCluster& cluster,
@@ -96,6 +98,8 @@ void TaskFaults::begin() {
   times_.repeat(plan_.blackout, [this] { blackout(); });
   times_.repeat(plan_.clone, [this] { clone_agent(); });
   times_.repeat(plan_.restore, [this] { back_up_and_restore(); });
+  times_.repeat(plan_.home, [this] { disturb_home(); });
+  times_.repeat(plan_.home_support, [this] { toggle_home_support(any_agent()); });
   plan_step_crash();
   repair();
 }
@@ -357,6 +361,7 @@ void TaskFaults::repair() {
   }
   for (SimAgent& agent : cluster_.agents()) repair(agent);
   if (plan_.upgrade != Duration{}) cluster_.raise_format();
+  count_homes();
   after(milliseconds(50), milliseconds(200), [this] { repair(); });
 }
 

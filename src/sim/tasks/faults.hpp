@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <vector>
 
 #include "sim/coverage.hpp"
@@ -30,13 +31,15 @@ struct TaskFaultPlan {
   // Several things happen at once: an agent is cut off until it counts as unreachable or shortly
   // before, and meanwhile its framework, its disk and the leading master have problems too.
   Duration strike{};
-  Duration outage{};    // A framework fails over while an agent with its tasks is unreachable.
-  Duration clock{};     // A wall clock jumps.
-  Duration snapshot{};  // A master's disk fails in the middle of a snapshot.
-  Duration upgrade{};   // A master or an agent of the earlier version is upgraded.
-  Duration blackout{};  // All agents are cut off from all masters, or from the leader.
-  Duration clone{};     // A second machine runs a copy of an agent's directory for a while.
-  Duration restore{};   // Happens once: the masters are backed up, and later restored.
+  Duration outage{};        // A framework fails over while an agent with its tasks is unreachable.
+  Duration clock{};         // A wall clock jumps.
+  Duration snapshot{};      // A master's disk fails in the middle of a snapshot.
+  Duration upgrade{};       // A master or an agent of the earlier version is upgraded.
+  Duration blackout{};      // All agents are cut off from all masters, or from the leader.
+  Duration clone{};         // A second machine runs a copy of an agent's directory for a while.
+  Duration restore{};       // Happens once: the masters are backed up, and later restored.
+  Duration home{};          // A follower with agents has a `HomeFault`, one at a time.
+  Duration home_support{};  // An agent restarts without the support for homes, or with it again.
   // Crashes any process between two events: once within this number of steps; 0: never.
   std::uint64_t crash_steps = 0;
   std::uint64_t crashes_max = ~std::uint64_t{0};  // The crashes end after this many.
@@ -94,6 +97,10 @@ class TaskFaults {
   void blackout();
   void clone_agent();
   void back_up_and_restore();
+  // faults_homes.cpp
+  void disturb_home();
+  void toggle_home_support(SimAgent&);
+  void count_homes();
 
   World& world_;
   Network& network_;
@@ -105,6 +112,13 @@ class TaskFaults {
   FaultTimes times_;
   Time masters_off_until_{};
   Time next_outage_{};
+  Time next_home_fault_{};
+  struct Registration {
+    const SimMaster* home = nullptr;
+    std::uint64_t term = 0;
+    std::uint64_t connections = 0;
+  };
+  std::map<ProcessId, Registration> registrations_;  // As `count_homes` saw each agent last.
   bool is_blacked_out_ = false;
   bool has_backup_ = false;
   std::uint64_t crashes_ = 0;

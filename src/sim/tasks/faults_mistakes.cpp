@@ -33,7 +33,8 @@ void TaskFaults::blackout() {
     network_.heal();
     if (only == nullptr || !cluster_.checker().expects_survival()) return;
     if (cluster_.terms() > terms) return coverage_.count("a leader without agents was replaced");
-    cluster_.checker().violated(only->name + " still leads, although agents reach only the others");
+    if (are_agents_connected()) return coverage_.count("homes carried all agents to the leader");
+    cluster_.checker().violated(only->name + " leads without agents, although they reach others");
   });
 }
 

@@ -142,6 +142,14 @@ TaskRunPlan harder_plan_of_tasks(std::uint64_t seed) {
   return plan;
 }
 
+void expect_survival(TaskRunPlan& plan) {
+  plan.network = {};
+  plan.pipeline.reset();
+  plan.is_sharing = false;
+  plan.expects_survival = true;
+  plan.fault_time = seconds(12);
+}
+
 // Some of the later seeds also mislead the masters.
 TaskRunPlan with_mistakes(TaskRunPlan plan, std::uint64_t seed) {
   const bool is_current = plan.cluster.format == 0 && plan.cluster.old_format == 0;
@@ -151,11 +159,8 @@ TaskRunPlan with_mistakes(TaskRunPlan plan, std::uint64_t seed) {
     case 0:  // Nothing happens that could justify the loss of a task.
       faults = {
           .master_crash = faults.master_crash * 5, .clock = faults.clock, .blackout = seconds(1)};
-      plan.network = {};
-      plan.pipeline.reset();
-      plan.is_sharing = false;
-      plan.expects_survival = true;
-      plan.fault_time = seconds(12);
+      expect_survival(plan);
+      plan.cluster.uses_homes = seed % 3 != 0;  // Without homes, the leader must hand over.
       break;
     case 1:
       faults.blackout = seconds(1);
@@ -170,6 +175,10 @@ TaskRunPlan with_mistakes(TaskRunPlan plan, std::uint64_t seed) {
       faults.framework_crash = faults.takeover = {};
       faults.restore = seconds(1);
       plan.fault_time = seconds(6);
+      break;
+    case 4:  // The loss of a home is not the loss of its agents.
+      faults = {.clock = faults.clock, .home = milliseconds(500)};
+      expect_survival(plan);
       break;
     default: break;
   }
