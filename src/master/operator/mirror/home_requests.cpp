@@ -43,8 +43,7 @@ HomeRequests::HomeRequests(runtime::Host& host, Log& log, master::MasterDriver& 
       state_(state),
       handle_here_(std::move(handle_here)),
       alarm_(host.make_alarm([this] { wake(); })) {
-  log_.watch_leadership([&host, follow = lifeline_.guard([this] { follow_leader(); })](
-                            const Leadership&) { host.post(follow); });
+  log_.watch_leadership(lifeline_.guard([this](const Leadership&) { follow_leader(); }));
 }
 
 void HomeRequests::on(Request request, Reply reply) {
@@ -124,9 +123,11 @@ void HomeRequests::ask(admin::Envelope envelope,
   if (!uplink_) uplink_ = std::make_unique<admin::Client>(host_, std::vector<Endpoint>());
   envelope.timeout = admin::answer_time_max(envelope.body);
   uplink_->send(std::move(envelope))
-      .then([&host = host_, done = lifeline_.guard(std::move(then))](Result<wire::AdminBody> body) {
-        host.post([next = done, result = std::move(body)]() mutable { next(std::move(result)); });
-      });
+      .then(lifeline_.guard([this, done = lifeline_.guard(std::move(then))](
+                                Result<wire::AdminBody> body) {
+        // It may destroy the client, so it must not run inside one of its calls.
+        host_.post([next = done, result = std::move(body)]() mutable { next(std::move(result)); });
+      }));
 }
 
 void HomeRequests::follow_leader() {
