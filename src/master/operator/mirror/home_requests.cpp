@@ -43,7 +43,8 @@ HomeRequests::HomeRequests(runtime::Host& host, Log& log, master::MasterDriver& 
       state_(state),
       handle_here_(std::move(handle_here)),
       alarm_(host.make_alarm([this] { wake(); })) {
-  log_.watch_leadership(lifeline_.guard([this](const Leadership&) { follow_leader(); }));
+  log_.watch_leadership(lifeline_.guard(
+      [this](const Leadership&) { host_.post(lifeline_.guard([this] { follow_leader(); })); }));
 }
 
 void HomeRequests::on(Request request, Reply reply) {
