@@ -79,9 +79,10 @@ type ApplicationJob struct {
 	InstallOnly bool `json:"install_only"`
 	// It is left out until the application has been deployed once.
 	UpgradeOnly bool `json:"upgrade_only"`
-	// For a service: it keeps the digest that is deployed for its image, even if the tag has moved.
+	// It uses the digest that the application has for its image's tag, even if the tag has moved.
 	KeepsImage bool `json:"keeps_image"`
-	// For a service: if it has exited, each deployment starts it again.
+	// Each deployment starts an exited service again, and a batch if its image has a new digest. Jobs
+	// with this or `keeps_image` share one digest for each tag. Neither affects a schedule.
 	RunsAgain bool `json:"runs_again"`
 	// For a service: an instance that cannot be launched ends the deployment before `failures_max`.
 	FailsEarly bool `json:"fails_early"`

@@ -85,10 +85,26 @@ type ServiceVersion struct {
 	ImageProblem string `json:"image_problem"`
 }
 
+type ScalingCause string
+
+const (
+	// A request, a deployment or a scaling rule.
+	ScalingCauseOther ScalingCause = "other"
+	// A deployment was undone.
+	ScalingCauseRollback ScalingCause = "rollback"
+	// The service returns when its project starts.
+	ScalingCauseProjectStop ScalingCause = "project_stop"
+	// It returns after the restart of all agents.
+	ScalingCauseShutdown ScalingCause = "shutdown"
+	// It returns when its dependencies are updated.
+	ScalingCauseDependencyUpdate ScalingCause = "dependency_update"
+)
+
 // A change of the number of instances, and its reason.
 type ScalingDecision struct {
-	At   time.Time `json:"at"`
-	From int       `json:"from"`
-	To   int       `json:"to"`
-	Why  string    `json:"why"`
+	At    time.Time    `json:"at"`
+	From  int          `json:"from"`
+	To    int          `json:"to"`
+	Why   string       `json:"why"`
+	Cause ScalingCause `json:"cause"`
 }

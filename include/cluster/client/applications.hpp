@@ -43,9 +43,11 @@ struct ApplicationJob {
   bool may_exit = false;
   bool install_only = false;  // For a batch: once it has succeeded, no change makes it run again.
   bool upgrade_only = false;  // It is left out until the application has been deployed once.
-  // For a service: it keeps the digest that is deployed for its image, even if the tag has moved.
+  // It uses the digest that the application has for its image's tag, even if the tag has moved.
   bool keeps_image = false;
-  bool runs_again = false;  // For a service: if it has exited, each deployment starts it again.
+  // Each deployment starts an exited service again, and a batch if its image has a new digest.
+  // Jobs with this or `keeps_image` share one digest for each tag. Neither affects a schedule.
+  bool runs_again = false;
   // For a service: an instance that cannot be launched ends the deployment before `failures_max`.
   bool fails_early = false;
   // The first words of its command, which `ApplicationOptions::command` does not replace.

@@ -65,13 +65,22 @@ struct ServiceDeployment {
   friend bool operator==(const ServiceDeployment&, const ServiceDeployment&) = default;
 };
 
+enum class ScalingCause : std::uint8_t {
+  other = 0,              // A request, a deployment or a scaling rule.
+  rollback = 1,           // A deployment was undone.
+  project_stop = 2,       // The service returns when its project starts.
+  shutdown = 3,           // It returns after the restart of all agents.
+  dependency_update = 4,  // It returns when its dependencies are updated.
+};
+
 // A change of the number of instances, and its reason.
 struct ScalingDecision {
   WallTime at{};
   std::uint32_t from = 0;
   std::uint32_t to = 0;
   std::string why{};
-  CLUSTER_FIELDS(at, from, to, why)
+  ScalingCause cause = ScalingCause::other;
+  CLUSTER_FIELDS(at, from, to, why, cause)
   friend bool operator==(const ScalingDecision&, const ScalingDecision&) = default;
 };
 
@@ -95,6 +104,11 @@ struct Words<DeploymentState> {
   static constexpr std::array<std::string_view, 9> all{"running",     "pausing",      "waiting",
                                                        "paused",      "rolling_back", "succeeded",
                                                        "rolled_back", "failed",       "cancelled"};
+};
+template <>
+struct Words<ScalingCause> {
+  static constexpr std::array<std::string_view, 5> all{"other", "rollback", "project_stop",
+                                                       "shutdown", "dependency_update"};
 };
 template <>
 struct Words<DeploymentWait> {

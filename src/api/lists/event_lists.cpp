@@ -104,7 +104,10 @@ const FieldTable<ChangePlan>& plan_table() {
                            {{"summary", &Row::summary},
                             {"steps", &Row::steps, planned_step_table()},
                             {"changes", &Row::changes, spec_change_table()},
-                            {"missing_image", &Row::missing_image, omit_empty}});
+                            {"missing_image", &Row::missing_image, omit_empty},
+                            {"image_digests", &Row::image_digests, omit_empty},
+                            {"lookup_problem", &Row::lookup_problem, omit_empty},
+                            {"refusal", &Row::refusal, omit_empty}});
   return table;
 }
 

@@ -4,6 +4,7 @@
 #include "api/lists/tables.hpp"
 #include "api/model/service.hpp"
 #include "base/field_json.hpp"
+#include "base/reasons/sentences.hpp"
 
 namespace cluster::operators {
 
@@ -154,7 +155,12 @@ const FieldTable<ScalingDecision>& scaling_event_table() {
   using Row = ScalingDecision;
   static const auto& table = *new FieldTable<Row>(
       "ScalingEvent", "A decision of the autoscaler.",
-      {{"at", or_null(&Row::at)}, {"from", &Row::from}, {"to", &Row::to}, {"why", &Row::why}});
+      {{"at", or_null(&Row::at)},
+       {"from", &Row::from},
+       {"to", &Row::to},
+       {"why", &Row::why},
+       {"cause",
+        [](const Row& row) { return std::string(word_of(reasons::cause_of_scaling(row))); }}});
   return table;
 }
 

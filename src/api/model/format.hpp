@@ -38,7 +38,7 @@
 //  12  a full audit trail evicts the rows of its most active authors, and marks the gaps
 //      batches can be corrected, retried in part, held and throttled; failures name their input
 //      schedules store their last success, and count skipped times
-//      agents have `fence_after`; deployments have `accept_unhealthy`
+//      agents have `fence_after`; deployments have `accept_unhealthy`; scalings have a cause
 //      ended jobs expire by age, share their room fairly, and keep the records of their failures
 //      stages and jobs that never began are skipped; a stopped batch runs its clean-up
 //      the document of a removed team ends its grants, tokens, quota and history
@@ -108,6 +108,7 @@ inline constexpr std::uint32_t format_of_shares = 12;
 inline constexpr std::uint32_t format_of_job_file_moves = 12;
 inline constexpr std::uint32_t format_of_skipped_work = 12;
 inline constexpr std::uint32_t format_of_mirrors = 12;  // Every leader feeds mirrors of discovery.
+inline constexpr std::uint32_t format_of_scaling_causes = 12;
 inline constexpr std::uint32_t format_of_fencing = 12;
 inline constexpr std::uint32_t format_of_job_lifetimes = 12;
 inline constexpr std::uint32_t format_of_drain_times = 12;

@@ -10,11 +10,15 @@ constexpr std::size_t decisions_kept = 50;
 
 }  // namespace
 
-void scale(ServiceRecord& service, std::uint32_t instances, std::string why, WallTime at) {
+void scale(ServiceRecord& service, std::uint32_t instances, std::string why, WallTime at,
+           ScalingCause cause) {
   if (is_deploying(service)) service.deployment->instances_before = instances;
   if (instances == service.instances) return;
-  add_decision(service,
-               {.at = at, .from = service.instances, .to = instances, .why = std::move(why)});
+  add_decision(service, {.at = at,
+                         .from = service.instances,
+                         .to = instances,
+                         .why = std::move(why),
+                         .cause = cause});
   service.instances = instances;
 }
 

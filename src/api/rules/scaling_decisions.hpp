@@ -9,7 +9,8 @@
 namespace cluster::services {
 
 // Sets the number of instances, and records the decision.
-void scale(ServiceRecord&, std::uint32_t instances, std::string why, WallTime at);
+void scale(ServiceRecord&, std::uint32_t instances, std::string why, WallTime at,
+           ScalingCause = ScalingCause::other);
 
 // Adds a decision to the service's list, which keeps only the latest ones.
 void add_decision(ServiceRecord&, ScalingDecision);

@@ -109,8 +109,9 @@ struct ChangeServiceRequest {
   std::uint64_t size = 0;      // In bytes.
   bool wants_version = false;  // If the service's record is changed, the response is Deployed.
   std::string reason{};  // For `scale` and `remove`: it is appended to `ScalingDecision::why`.
+  ScalingCause cause = ScalingCause::other;  // For `scale`. Masters of version 1.0 ignore it.
   CLUSTER_FIELDS(name, action, number, is_forced | named("force"), volume, size, wants_version,
-                 reason)
+                 reason, cause)
   friend bool operator==(const ChangeServiceRequest&, const ChangeServiceRequest&) = default;
 };
 

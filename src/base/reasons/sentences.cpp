@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/client/plans.hpp"
+#include "cluster/client/service_history.hpp"
 #include "cluster/task.hpp"
 
 namespace cluster::reasons {
@@ -151,6 +153,39 @@ bool is_about_filtered_offers(Text why) { return has(why, "filtered"); }
 bool is_about_volume(Text message) { return has(message, "volume "); }
 
 bool is_pause_of_schedule(Text message) { return message.starts_with("paused"); }
+
+void complete_plan(ChangePlan& plan) {
+  const std::size_t end = plan.summary.find(". If forced, ");
+  if (!plan.lookup_problem.empty() || !plan.image_digests.empty() || !plan.refusal.empty()) return;
+  if (end != Text::npos) plan.refusal = plan.summary.substr(0, end);
+  constexpr Text opening = "digest[";
+  for (const SpecChange& change : plan.changes) {
+    if (!change.field.starts_with(opening) || !has(change.after, "sha256:")) continue;
+    const auto image =
+        change.field.substr(opening.size(), change.field.size() - opening.size() - 1);
+    plan.image_digests[image] = "sha256:" + after(change.after, "sha256:", "\"");
+  }
+}
+
+ScalingCause cause_of_scaling(const ScalingDecision& decision) {
+  if (decision.cause != ScalingCause::other) return decision.cause;
+  for (const ScalingCause cause : {ScalingCause::rollback, ScalingCause::project_stop,
+                                   ScalingCause::shutdown, ScalingCause::dependency_update}) {
+    if (decision.why.ends_with(ending_for(cause))) return cause;
+  }
+  return ScalingCause::other;
+}
+
+Text ending_for(ScalingCause cause) {
+  switch (cause) {
+    case ScalingCause::rollback: return " is rolled back";
+    case ScalingCause::project_stop: return " until the project starts";
+    case ScalingCause::shutdown: return " for a shutdown";
+    case ScalingCause::dependency_update: return " until its dependencies are updated";
+    case ScalingCause::other: break;
+  }
+  return {};
+}
 
 bool is_scaling_by_deployment(Text why) { return why.starts_with("deployed by "); }
 

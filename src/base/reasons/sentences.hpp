@@ -3,10 +3,17 @@
 // that it looks for are therefore part of those formats.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
 #include "base/reasons/reasons.hpp"
+
+namespace cluster {
+struct ChangePlan;
+struct ScalingDecision;
+enum class ScalingCause : std::uint8_t;
+}  // namespace cluster
 
 namespace cluster::reasons {
 
@@ -27,6 +34,12 @@ std::string before_restart(std::string_view message);
 
 // True if the allocator explains that a framework has refused offers.
 bool is_about_filtered_offers(std::string_view why);
+
+// Adds `image_digests` and `refusal`, which masters of version 1.0 do not send.
+void complete_plan(ChangePlan&);
+// Returns its own cause, if it has one. Before state format 12, only the end of `why` tells it.
+ScalingCause cause_of_scaling(const ScalingDecision&);
+std::string_view ending_for(ScalingCause);  // Returns that end.
 
 // Each of these reads the sentence of one stored record.
 bool is_about_volume(std::string_view message);

@@ -72,12 +72,7 @@ std::vector<TagLookup> due_tag_lookups(ApplicationRun& run) {
 }
 
 std::string planned_digest(const ChangePlan& plan, const std::string& tag) {
-  constexpr std::string_view first = "digest[";
-  for (const SpecChange& change : plan.changes) {
-    if (!change.field.starts_with(first)) continue;
-    const auto image = change.field.substr(first.size(), change.field.size() - first.size() - 1);
-    std::string digest = change.after;
-    std::erase(digest, '"');
+  for (const auto& [image, digest] : plan.image_digests) {
     if (canonical_image_name(image) == tag && is_digest(digest)) return digest;
   }
   return {};
@@ -100,8 +95,7 @@ Result<void> look_up_tag(const ApplicationRun& run, TagLookup& lookup) {
   if (plan) {
     lookup.digest = planned_digest(*plan, lookup.tag);
     lookup.is_missing = !plan->missing_image.empty();
-    const std::size_t at = plan->summary.find("cannot look up the image ");
-    if (at != std::string::npos) lookup.problem = plan->summary.substr(at);
+    lookup.problem = plan->lookup_problem;
   } else {
     if (is_failover(plan.error())) return plan.error();
     lookup.problem = "cannot look up the image " + lookup.image + ": " + plan.error().context;

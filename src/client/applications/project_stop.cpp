@@ -30,7 +30,7 @@ class ProjectSwitch {
  public:
   // Without `names`, it acts on the whole project.
   ProjectSwitch(const Call& call, const Client& client, std::vector<std::string> names,
-                ServiceStopCause cause)
+                ScalingCause cause)
       : call_(call),
         client_(client),
         names_(std::move(names)),
@@ -57,7 +57,7 @@ class ProjectSwitch {
 
  private:
   // After an interruption, its services return in any case, as they would after a crash.
-  bool is_interruption() const { return cause_ != ServiceStopCause::request; }
+  bool is_interruption() const { return cause_ != ScalingCause::project_stop; }
 
   Result<void> read() {
     const auto project = client_.project(call_.project()).get();
@@ -80,7 +80,7 @@ class ProjectSwitch {
     if (auto warning = unknown_order_warning(notes_); !warning.empty())
       result_.warnings.push_back(std::move(warning));
     for (const std::string& name : names_) {
-      if (find(name) == nullptr && cause_ != ServiceStopCause::update)
+      if (find(name) == nullptr && cause_ != ScalingCause::dependency_update)
         return reasons::not_found("service", qualified_name(call_.project(), name));
       open_.insert(name);
       if (!stops) open_.merge(order.all_dependencies(name));
@@ -91,7 +91,8 @@ class ProjectSwitch {
       if (open_.contains(name) && !(stops ? must_stop(row, order) : must_start(row)))
         open_.erase(name);
       // Whoever has stopped the project during its update does not want a part of it back.
-      if (!stops && cause_ == ServiceStopCause::update && has_stopped_dependency(name, order))
+      if (!stops && cause_ == ScalingCause::dependency_update &&
+          has_stopped_dependency(name, order))
         open_.erase(name);
     }
     return {};
@@ -101,7 +102,7 @@ class ProjectSwitch {
     return std::ranges::any_of(order.all_dependencies(service), [&](const std::string& name) {
       const wire::ServiceRow* row = find(name);
       const auto stop = row == nullptr ? std::nullopt : stop_of_service(row->record);
-      return stop && stop->cause == ServiceStopCause::request;
+      return stop && stop->cause == ScalingCause::project_stop;
     });
   }
 
@@ -112,7 +113,7 @@ class ProjectSwitch {
     // Without instances, a deployment would succeed untested.
     if (is_interruption()) {
       return !settings.every_agent && !is_deploying(row.record) &&
-             (cause_ == ServiceStopCause::update || !order.dependencies(name).empty());
+             (cause_ == ScalingCause::dependency_update || !order.dependencies(name).empty());
     }
     if (settings.every_agent)
       result_.warnings.push_back(name + " keeps running, because it has every_agent");
@@ -219,7 +220,7 @@ class ProjectSwitch {
     }
     bool is_done = waiting.empty();
     for (const std::string& name : result_.changed) {
-      if (cause_ == ServiceStopCause::shutdown || !is_done) break;
+      if (cause_ == ScalingCause::shutdown || !is_done) break;
       const Result<bool> runs = has_reached(name, DependencyCondition::started);
       if (!runs) failures_[name] = runs.error().context;
       is_done = !runs || *runs;
@@ -325,7 +326,7 @@ class ProjectSwitch {
   const Call& call_;
   const Client& client_;
   const std::vector<std::string> names_;
-  const ServiceStopCause cause_;
+  const ScalingCause cause_;
   CallHost<> host_;
   StepRunner steps_;
   StopSequence sequence_;
@@ -348,7 +349,7 @@ Result<ProjectTransition> switch_project(const Call& unscoped, const Client& cli
     return Error{Errc::invalid_argument, "name a project other than the default one"};
   const Call call = unscoped.with_project(name);
   const Client scoped = client.with_project(name);
-  const auto cause = options.shutdown ? ServiceStopCause::shutdown : ServiceStopCause::request;
+  const auto cause = options.shutdown ? ScalingCause::shutdown : ScalingCause::project_stop;
   return ProjectSwitch(call, scoped, options.services, cause).run(stops);
 }
 
@@ -357,7 +358,7 @@ Result<ProjectTransition> switch_project(const Call& unscoped, const Client& cli
 Result<ProjectTransition> switch_for_update(const ApplicationRun& run,
                                             std::vector<std::string> services, bool stops) {
   if (services.empty()) return ProjectTransition();
-  return ProjectSwitch(run.call, run.client, std::move(services), ServiceStopCause::update)
+  return ProjectSwitch(run.call, run.client, std::move(services), ScalingCause::dependency_update)
       .run(stops);
 }
 

@@ -53,11 +53,8 @@ Result<ChangePlan> plan_application_service(const ApplicationRun& run, const App
   auto plan = start(run.client, plan_change, with_group_sizes(run.spec, std::move(spec)), {},
                     image_pins_of(run, job))
                   .get();
-  if (!plan || run.options.force) return plan;
-  // Masters of all releases put their refusal before these words.
-  const std::size_t end = plan->summary.find(". If forced, ");
-  if (end == std::string::npos) return plan;
-  return Error{Errc::failed, plan->summary.substr(0, end)};
+  if (!plan || run.options.force || plan->refusal.empty()) return plan;
+  return Error{Errc::failed, plan->refusal};
 }
 
 Result<void> abandon_deployment(const Client& client, const ServiceRecord& service,

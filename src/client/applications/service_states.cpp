@@ -1,17 +1,11 @@
 #include "client/applications/service_states.hpp"
 
 #include <algorithm>
-#include <array>
 #include <ranges>
 
+#include "base/reasons/sentences.hpp"
+
 namespace cluster::calls {
-namespace {
-
-// They are in the order of `ServiceStopCause`. Stored records contain them.
-constexpr std::array service_stop_reasons{" until the project starts", " for a shutdown",
-                                          " until its dependencies are updated"};
-
-}  // namespace
 
 VersionCount intended_count(const wire::ServiceRow& row) {
   const auto found =
@@ -43,24 +37,21 @@ bool meets_condition(const wire::ServiceRow& row, DependencyCondition condition)
          count.ready + count.completed >= row.record.instances;
 }
 
-wire::ChangeServiceRequest service_stop_request(const ServiceRecord& service,
-                                                ServiceStopCause cause) {
+wire::ChangeServiceRequest service_stop_request(const ServiceRecord& service, ScalingCause cause) {
   return {.name = service.name,
           .action = wire::ServiceAction::scale,
           .number = 0,
-          .reason = service_stop_reasons.at(static_cast<std::size_t>(cause))};
+          .reason = std::string(reasons::ending_for(cause)),
+          .cause = cause};
 }
 
 std::optional<StoppedService> stop_of_service(const ServiceRecord& service) {
   if (service.instances != 0) return std::nullopt;
   for (const ScalingDecision& decision : service.decisions | std::views::reverse) {
+    const ScalingCause cause = reasons::cause_of_scaling(decision);
     // A failed deployment returns to the stop that it has interrupted.
-    if (decision.from == 0 || decision.why.ends_with(" is rolled back") || decision.to != 0)
-      continue;
-    for (std::size_t i = 0; i < service_stop_reasons.size(); ++i) {
-      if (decision.why.ends_with(service_stop_reasons[i]))
-        return StoppedService{static_cast<ServiceStopCause>(i), decision.from};
-    }
+    if (decision.from == 0 || cause == ScalingCause::rollback || decision.to != 0) continue;
+    if (cause != ScalingCause::other) return StoppedService{cause, decision.from};
     break;
   }
   return std::nullopt;

@@ -14,15 +14,13 @@ ServiceSettings intended_settings(const wire::ServiceRow&);
 bool have_all_instances_exited(const wire::ServiceRow&);
 bool meets_condition(const wire::ServiceRow&, DependencyCondition);
 
-enum class ServiceStopCause : std::uint8_t { request, shutdown, update };
-
 struct StoppedService {
-  ServiceStopCause cause = ServiceStopCause::request;
+  ScalingCause cause = ScalingCause::project_stop;
   std::uint32_t instances = 0;  // It had so many before.
 };
 
 // Scales the service to 0. Its scaling history records the cause with the same change.
-wire::ChangeServiceRequest service_stop_request(const ServiceRecord&, ServiceStopCause);
+wire::ChangeServiceRequest service_stop_request(const ServiceRecord&, ScalingCause);
 // Returns none unless such a request is the reason why the service has no instances.
 std::optional<StoppedService> stop_of_service(const ServiceRecord&);
 

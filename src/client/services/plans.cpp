@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "api/wire/service_messages.hpp"
+#include "base/reasons/sentences.hpp"
 #include "client/jobs/submit.hpp"
 #include "client/services/deployments.hpp"
 #include "client/start.hpp"
@@ -25,7 +26,9 @@ Op<ChangePlan> plan_change(Call call, std::optional<JobSpec> given, PlanOptions 
   }
   // Unlike `ask`, this waits until new masters support the request.
   const ChangeOptions unconditional;
-  co_return co_await call.change<ChangePlan>(std::move(request), unconditional);
+  auto plan = co_await call.change<ChangePlan>(std::move(request), unconditional);
+  if (plan) reasons::complete_plan(*plan);
+  co_return plan;
 }
 
 }  // namespace cluster::calls

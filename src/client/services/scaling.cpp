@@ -7,6 +7,7 @@
 #include "api/wire/member_messages.hpp"
 #include "api/wire/monitor_messages.hpp"
 #include "base/metrics/prometheus.hpp"
+#include "base/reasons/sentences.hpp"
 #include "client/lookups/feature_objects.hpp"
 #include "client/services/scaling_history.hpp"
 #include "client/start.hpp"
@@ -33,6 +34,7 @@ ScalingInfo scaling_info(const ServiceRecord& service, const Metrics& metrics) {
                    .instances_min = scaling.instances_min,
                    .instances_max = scaling.instances_max,
                    .decisions = service.decisions};
+  for (ScalingDecision& one : info.decisions) one.cause = reasons::cause_of_scaling(one);
   const std::string page = to_prometheus(metrics);
   for (const ScalingRule& rule : scaling.rules) {
     ScalingRuleInfo one{

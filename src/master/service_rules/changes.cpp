@@ -328,7 +328,7 @@ Result<void> cancel(const ClusterState& state, ServiceRecord& service, const Cha
     return wrong("version " + std::to_string(deployment.from) +
                  " was stopped and cannot run again; deploy another one");
   }
-  go_back(service, origin.at, "cancelled by " + origin.by);
+  go_back(state, service, origin.at, "cancelled by " + origin.by);
   return {};
 }
 
@@ -504,7 +504,7 @@ Result<ChangedService> change(const ClusterState& state, const ServiceRecord& kn
         problem = problem_of_majority(state, service, request.number);
       }
       if (!problem.empty()) return wrong(std::move(problem));
-      scale(service, request.number, why, origin.at);
+      scale(service, request.number, why, origin.at, storable_cause(state, request.cause));
       break;
     }
     case Action::rollback: done = roll_back(state, service, request.number, origin); break;

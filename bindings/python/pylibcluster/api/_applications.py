@@ -76,9 +76,10 @@ class ApplicationJob:
     install_only: bool = False
     #: It is left out until the application has been deployed once.
     upgrade_only: bool = False
-    #: For a service: it keeps the digest that is deployed for its image, even if the tag has moved.
+    #: It uses the digest that the application has for its image's tag, even if the tag has moved.
     keeps_image: bool = False
-    #: For a service: if it has exited, each deployment starts it again.
+    #: Each deployment starts an exited service again, and a batch if its image has a new digest.
+    #: Jobs with this or `keeps_image` share one digest for each tag. Neither affects a schedule.
     runs_again: bool = False
     #: For a service: an instance that cannot be launched ends the deployment before `failures_max`.
     fails_early: bool = False

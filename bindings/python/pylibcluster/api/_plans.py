@@ -38,6 +38,13 @@ class ChangePlan:
     changes: list[SpecChange] = field(default_factory=list)
     #: Says which image of a service no agent can get, and why. It is empty if a retry may help.
     missing_image: str = ""
+    #: The digests that were found for a service's images, by name. Masters of release 1.0 report
+    #: only those in `changes`.
+    image_digests: dict[str, str] = field(default_factory=dict)
+    #: Says why the look-up of an image has failed.
+    lookup_problem: str = ""
+    #: Says why the change needs `force`, which the steps assume.
+    refusal: str = ""
 
 
 @dataclass(slots=True, kw_only=True)

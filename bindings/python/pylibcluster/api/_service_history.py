@@ -86,6 +86,19 @@ class ServiceVersion:
     image_problem: str = ""
 
 
+class ScalingCause(OpenEnum):
+    #: A request, a deployment or a scaling rule.
+    OTHER = "other"
+    #: A deployment was undone.
+    ROLLBACK = "rollback"
+    #: The service returns when its project starts.
+    PROJECT_STOP = "project_stop"
+    #: It returns after the restart of all agents.
+    SHUTDOWN = "shutdown"
+    #: It returns when its dependencies are updated.
+    DEPENDENCY_UPDATE = "dependency_update"
+
+
 @dataclass(slots=True, kw_only=True)
 class ScalingDecision:
     """A change of the number of instances, and its reason."""
@@ -93,3 +106,4 @@ class ScalingDecision:
     from_: int = 0
     to: int = 0
     why: str = ""
+    cause: ScalingCause = ScalingCause.OTHER

@@ -74,10 +74,12 @@ static void describe(Type& type, const ApplicationJob& plain) {
   add(type, plain.upgrade_only, "upgrade_only",
       "It is left out until the application has been deployed once.");
   add(type, plain.keeps_image, "keeps_image",
-      "For a service: it keeps the digest that is deployed for its image, even if the tag has"
-      " moved.");
+      "It uses the digest that the application has for its image's tag, even if the tag has "
+      "moved.");
   add(type, plain.runs_again, "runs_again",
-      "For a service: if it has exited, each deployment starts it again.");
+      "Each deployment starts an exited service again, and a batch if its image has a new "
+      "digest. Jobs with this or `keeps_image` share one digest for each tag. Neither affects"
+      " a schedule.");
   add(type, plain.fails_early, "fails_early",
       "For a service: an instance that cannot be launched ends the deployment before "
       "`failures_max`.");

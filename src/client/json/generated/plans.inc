@@ -31,6 +31,11 @@ static void describe(Type& type, const ChangePlan& plain) {
   add(type, plain.missing_image, "missing_image",
       "Says which image of a service no agent can get, and why. It is empty if a retry may "
       "help.");
+  add(type, plain.image_digests, "image_digests",
+      "The digests that were found for a service's images, by name. Masters of release 1.0 "
+      "report only those in `changes`.");
+  add(type, plain.lookup_problem, "lookup_problem", "Says why the look-up of an image has failed.");
+  add(type, plain.refusal, "refusal", "Says why the change needs `force`, which the steps assume.");
 }
 
 static void describe(Type& type, const PlanOptions& plain) {

@@ -68,10 +68,26 @@ static void describe(Type& type, const ServiceVersion& plain) {
       "Why the latest deployment could not look up a tag.");
 }
 
+static void describe(Type& type, const ScalingCause&) {
+  static constexpr std::string_view words[] = {
+      "other",
+      "rollback",
+      "project_stop",
+      "shutdown",
+      "dependency_update",
+  };
+  set_enum(type, words, "ScalingCause",
+      "`other`: A request, a deployment or a scaling rule. `rollback`: A deployment was "
+      "undone. `project_stop`: The service returns when its project starts. `shutdown`: It "
+      "returns after the restart of all agents. `dependency_update`: It returns when its "
+      "dependencies are updated.");
+}
+
 static void describe(Type& type, const ScalingDecision& plain) {
   set_record(type, "ScalingDecision", "A change of the number of instances, and its reason.");
   add(type, plain.at, "at", "");
   add(type, plain.from, "from", "");
   add(type, plain.to, "to", "");
   add(type, plain.why, "why", "");
+  add(type, plain.cause, "cause", "");
 }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "api/model/evacuation.hpp"
+#include "api/model/image_pins.hpp"
 #include "api/model/importance.hpp"
 #include "api/rules/placement_rules.hpp"
 #include "master/controllers/services/plans/simulation.hpp"
@@ -314,12 +315,16 @@ std::string stays_of(const std::vector<Happening>& happenings,
          " cannot run elsewhere, because their volumes stay on their machines";
 }
 
-void note_image_problem(const ClusterView& view, const wire::DeployRequest& request,
-                        wire::PlanAnswer& answer) {
-  // A deployed service keeps its digests while a registry is down.
-  if (!request.is_image_missing && documents::services.find(view, request.job.name)) return;
+void note_images(const ClusterView& view, const wire::DeployRequest& request,
+                 wire::PlanAnswer& answer) {
   std::string problem;  // The text comes from a registry.
   for (const char c : request.image_problem) problem += c < ' ' || c > '~' ? ' ' : c;
+  for (const auto& [image, digest] : request.images) {
+    if (is_digest(digest)) answer.image_digests[image] = digest;
+    if (digest.empty()) answer.lookup_problem = problem;
+  }
+  // A deployed service keeps its digests while a registry is down.
+  if (!request.is_image_missing && documents::services.find(view, request.job.name)) return;
   if (!problem.empty()) answer.summary += "; warning: " + problem;
   if (request.is_image_missing) answer.missing_image = problem;
 }
@@ -375,12 +380,13 @@ Result<wire::PlanAnswer> plan(const ClusterView& view, const master::LiveView& l
   if (!std::ranges::all_of(request.drain, is_site) &&
       leaves_volumes(answer.steps, simulation.state()))
     answer.summary += "; `cluster agents drain --move-volumes` takes volumes along";
+  answer.refusal = rejection;
   if (!rejection.empty()) answer.summary = rejection + ". If forced, " + answer.summary;
   if (answer.steps.size() > steps_max) {
     answer.summary += "; the first " + std::to_string(steps_max) + " steps are listed";
     answer.steps.resize(steps_max);
   }
-  if (request.deploy) note_image_problem(view, *request.deploy, answer);
+  if (request.deploy) note_images(view, *request.deploy, answer);
   return answer;
 }
 
