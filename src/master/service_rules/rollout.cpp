@@ -38,7 +38,7 @@ RolloutStep next_step(const RolloutCounts& now, const DeploymentSettings& settin
 
 RolloutStep next_step_alone(const RolloutCounts& now, const DeploymentSettings& settings) {
   // Nothing could start before an unreachable instance has ended, so the others go on until then.
-  if (now.old_away > 0 && now.leaving_ready > 0) return {};
+  if (now.wanted > 0 && now.old_away > 0 && now.leaving_ready > 0) return {};
   if (now.old > 0) return {.start = 0, .stop = now.leaving, .stop_ready_max = now.leaving};
   return step_within(now, std::min(ready_min(settings, now.wanted), without(now.wanted, 1)),
                      now.wanted);

@@ -313,8 +313,9 @@ bool ServiceCore::adjust(Round& round) {
       round.is_alone ? next_step_alone(counts, settings) : next_step(counts, settings);
   if (start_missing(round, parts, step.start)) return true;
   std::ranges::reverse(parts);
+  // An instance on a silent agent would start elsewhere if it were still wanted when that is lost.
   return stop_leaving(round, parts, step.stop, 0) ||
-         stop_leaving(round, parts, step.stop, step.stop_ready_max);
+         stop_leaving(round, parts, step.stop, step.stop_ready_max, !round.live.is_healthy);
 }
 
 bool ServiceCore::start_missing(Round& round, const std::vector<Part>& parts, std::uint32_t count) {
@@ -330,10 +331,12 @@ bool ServiceCore::start_missing(Round& round, const std::vector<Part>& parts, st
 }
 
 bool ServiceCore::stop_leaving(Round& round, const std::vector<Part>& parts, std::uint32_t count,
-                               std::uint32_t ready_max) {
+                               std::uint32_t ready_max, bool keeps_doubtful) {
   for (const Part& part : parts) {
-    const Choice choice{
-        .count = std::min(part.leaving, count), .ready_max = ready_max, .surplus = part.surplus};
+    const Choice choice{.count = std::min(part.leaving, count),
+                        .ready_max = ready_max,
+                        .surplus = part.surplus,
+                        .keeps_doubtful = keeps_doubtful};
     if (choice.count == 0) continue;
     SetInstances command = stop(state_, *part.now, choice, round.at.wall);
     if (command.ranges.empty()) continue;

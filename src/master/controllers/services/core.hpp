@@ -166,7 +166,8 @@ class ServiceCore {
   // The following functions return true if they have proposed something.
   bool adjust(Round&);
   bool start_missing(Round&, const std::vector<Part>&, std::uint32_t count);
-  bool stop_leaving(Round&, const std::vector<Part>&, std::uint32_t count, std::uint32_t ready_max);
+  bool stop_leaving(Round&, const std::vector<Part>&, std::uint32_t count, std::uint32_t ready_max,
+                    bool keeps_doubtful = true);
   void save(Round&, const ServiceRecord&);
   void propose(Round&, ClusterCommand);
 

@@ -181,7 +181,9 @@ SetInstances stop(const ClusterState& state, const Instances& now, const Choice&
   std::uint32_t ready_left = choice.ready_max;
   for (const Instance* one : order) {
     if (chosen.size() == choice.count) break;
-    if (one->health != Instance::Health::down && ready_left-- == 0) break;
+    const bool is_limited = one->health == Instance::Health::ready ||
+                            (one->health == Instance::Health::doubtful && choice.keeps_doubtful);
+    if (is_limited && ready_left-- == 0) break;
     chosen.push_back(one->index);
   }
   return want(now, std::move(chosen), false, at);

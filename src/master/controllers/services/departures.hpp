@@ -14,6 +14,7 @@ struct Choice {
   std::uint32_t count = 0;
   std::uint32_t ready_max = 0;  // The limit for instances that are not `down`.
   std::uint32_t surplus = 0;    // How many may go that do not have to leave.
+  bool keeps_doubtful = true;   // False: `ready_max` limits only those that are known to be ready.
 };
 
 // Returns the command that gives up instances; it may choose fewer. Those that are not ready come
