@@ -97,11 +97,13 @@ Result<void> mount_covered_volumes(ApplicationRun&);
 // Removes the services that have such volumes, and deletes these. The jobs must have their notes.
 Result<void> renew_anonymous_volumes(ApplicationRun&);
 
-// project_stop.cpp
+// project_stop.cpp and project_start.cpp
 
-// Stops these services in order, or starts those of them that such a call has stopped.
-Result<ProjectTransition> switch_for_update(const ApplicationRun&,
-                                            std::vector<std::string> services, bool stops);
+// Stops these services in order.
+Result<ProjectTransition> stop_for_update(const ApplicationRun&, std::vector<std::string> services);
+// Starts those of them that such a call has stopped.
+Result<ProjectTransition> start_for_update(const ApplicationRun&,
+                                           std::vector<std::string> services);
 // Stopped services need no such step, because their deployment sets their number of instances.
 Result<void> resume_stopped_schedules(ApplicationRun&);
 

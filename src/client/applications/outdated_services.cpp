@@ -85,7 +85,7 @@ Result<void> stop_outdated_services(ApplicationRun& run, const DeployedVersions&
     if (change->is_running)
       run.report({.name = job.spec.name, .text = "stops until its dependencies are updated"});
   }
-  const auto done = switch_for_update(run, std::move(names), /*stops=*/true);
+  const auto done = stop_for_update(run, std::move(names));
   if (done) return {};
   if (is_failover(done.error()) || run.call.ended()) return done.error();
   // An unreachable agent must not keep the application down.
@@ -99,7 +99,7 @@ void restore_outdated_services(ApplicationRun& run, const DeployedVersions& vers
     if (may_stop_early(run, job) && versions.contains(job.spec.name))
       names.push_back(job.spec.name);
   }
-  const auto done = switch_for_update(run, std::move(names), /*stops=*/false);
+  const auto done = start_for_update(run, std::move(names));
   if (!done) return run.warn("", done.error().context);
   for (const std::string& name : done->changed) run.warn(name, "its previous version runs again");
 }

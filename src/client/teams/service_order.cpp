@@ -102,7 +102,7 @@ std::string plain_service_name(const wire::ServiceRow& row) {
 }
 
 Result<std::vector<wire::ServiceRow>> services_of_project(const Call& call) {
-  auto all = select_services(call, wire::GetServices()).get();
+  auto all = select_services(call, wire::GetServices{.project = call.project()}).get();
   if (!all) return all.error();
   std::erase_if(all->rows, [&](const auto& row) { return !call.shows(row.record.name); });
   return std::move(all->rows);
