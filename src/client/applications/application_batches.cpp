@@ -87,8 +87,9 @@ Result<BatchStart> start_batch(ApplicationRun& run, const ApplicationJob& job, J
       run.set_notes({{key, prefix + spec.id.value()},
                      {batch_images_note_prefix + spec.name, batch_images_note(run, job)}});
   if (!done) return done.error();
-  const auto batch =
-      run.client.submit(with_group_sizes(run.spec, with_image_digests(run, job, spec))).get();
+  const auto pinned = with_batch_digests(run, job, spec);
+  if (!pinned) return pinned.error();
+  const auto batch = run.client.submit(with_group_sizes(run.spec, *pinned)).get();
   if (!batch) return batch.error();
   run.report({.name = spec.name, .text = "started as job " + batch->id});
   return BatchStart{State::submitted, batch->id};

@@ -40,7 +40,7 @@ class ApplicationRollout {
   Result<void> run() {
     // Jobs keep starting without a leader, so the rollout outlasts any failover.
     auto done = run_.steps.run(
-        {{.run = [this] { return read_versions(); }},
+        {{.run = [this] { return read_services(); }},
          {.run = [this] { return stop_outdated_services(run_, before_); }},
          {.round = [this] { return advance_all(); }, .retry_time_max = Duration::max()}});
     if (!done) return done;
@@ -73,10 +73,10 @@ class ApplicationRollout {
     bool is_batch = false;
   };
 
-  Result<void> read_versions() {
-    auto versions = read_deployed_versions(run_);
-    if (!versions) return versions.error();
-    before_ = *std::move(versions);
+  Result<void> read_services() {
+    auto services = read_deployed_services(run_);
+    if (!services) return services.error();
+    before_ = *std::move(services);
     return {};
   }
 
@@ -123,9 +123,9 @@ class ApplicationRollout {
              "not deployed, because it depends on " + verdict.failed_dependency);
     if (!verdict.may_start) return {};
     if (name == run_.options.one_time) {
-      phases_[name] = JobPhase::skipped;
-      run_.report(one_time_event(run_, job));
-      return {};
+      auto reported = report_one_time_batch(run_, job);
+      if (reported) phases_[name] = JobPhase::skipped;
+      return reported;
     }
     Progress& progress = progress_[name];
     progress.started_at = now();
@@ -243,7 +243,8 @@ class ApplicationRollout {
     }
     const bool is_complete = completed >= row.record.instances;
     if (job.runs_again && is_complete && completed > 0 && !progress_[spec.name].was_active &&
-        before_.contains(spec.name) && before_[spec.name].number == row.record.current)
+        before_.contains(spec.name) &&
+        intended_version(before_[spec.name].record) == row.record.current)
       return run_again(spec.name);
     if (!is_complete && is_awaited(run_.spec, spec.name, DependencyCondition::completed)) {
       const auto count = [&](TaskState state) {
@@ -378,7 +379,7 @@ class ApplicationRollout {
   ApplicationRun& run_;
   const Client& client_;
   bool has_hinted_ = false;
-  DeployedVersions before_;
+  DeployedServices before_;
   JobPhases phases_;
   std::map<std::string, Progress> progress_;
 };

@@ -43,6 +43,7 @@ struct ApplicationRun {
   std::set<std::string> foreign_jobs{};  // These have a note, but belong to other applications.
   std::vector<Error> problems{};         // The checks before the first build collect these.
   bool is_new_project = false;           // This call has created it, so it has no data.
+  bool lacks_secrets = false;            // The user has to set some in the project.
   std::map<std::string, Result<JobSpec>> deployed_specs{};
   std::map<std::string, ApplicationTag> tags{};  // By canonical name.
 
@@ -88,7 +89,7 @@ std::string unknown_order_warning(const std::map<std::string, std::string>& note
 std::vector<std::pair<std::string, std::string>> job_notes_in_stop_order(const ApplicationRun&);
 // Applies `only` and `one_time`.
 Result<void> select_requested_jobs(ApplicationRun&);
-ApplicationEvent one_time_event(const ApplicationRun&, const ApplicationJob&);
+Result<void> report_one_time_batch(ApplicationRun&, const ApplicationJob&);
 
 // anonymous_volumes.cpp
 
@@ -122,6 +123,8 @@ Result<std::string> unchanged_batch(const ApplicationRun&, const ApplicationJob&
 
 // earlier_nodes.cpp
 
+// Returns the host name of an agent that runs images, but lacks the feature; empty if none is seen.
+Result<std::string> agent_without_feature(const ApplicationRun&, const std::string& feature);
 // While an agent does not support `file_owner`, no job gains it, and a warning says so.
 Result<void> withhold_file_owners(ApplicationRun&);
 // Under masters of release 1.0, leaves out `accept_unhealthy` with a warning.
@@ -175,8 +178,11 @@ Result<void> recall_image_digests(ApplicationRun&);
 // Stores `tags`, and forgets those that no job names.
 Result<void> note_image_digests(ApplicationRun&);
 ImagePins image_pins_of(const ApplicationRun&, const ApplicationJob&);
-// Appends the job's digests to the names in a spec, for a request that cannot carry pins.
+// Appends the job's digests to the names in a spec. It suits a plan, for which the leader asks
+// only agents that accept digests.
 JobSpec with_image_digests(const ApplicationRun&, const ApplicationJob&, JobSpec);
+// Does so for a batch, which cannot carry pins. It warns instead if an agent accepts no digests.
+Result<JobSpec> with_batch_digests(ApplicationRun&, const ApplicationJob&, JobSpec);
 // Lists the digests with which a batch would run. The text is empty if one is unknown.
 std::string batch_images_note(const ApplicationRun&, const ApplicationJob&);
 

@@ -177,7 +177,7 @@ Result<void> select_requested_jobs(ApplicationRun& run) {
   return {};
 }
 
-ApplicationEvent one_time_event(const ApplicationRun& run, const ApplicationJob& job) {
+Result<void> report_one_time_batch(ApplicationRun& run, const ApplicationJob& job) {
   JobSpec batch{.name = job.spec.name + "-run",
                 .stages = job.spec.stages,
                 .upload_directory = job.spec.upload_directory,
@@ -202,9 +202,10 @@ ApplicationEvent one_time_event(const ApplicationRun& run, const ApplicationJob&
   task.standard_input = StandardInput::none;
   task.at_most_once = task.outputs.empty();
   stage.attempts_max = 1;
-  return {.name = job.spec.name,
-          .text = "prepared",
-          .batch = with_image_digests(run, job, std::move(batch))};
+  auto pinned = with_batch_digests(run, job, std::move(batch));
+  if (!pinned) return pinned.error();
+  run.report({.name = job.spec.name, .text = "prepared", .batch = *std::move(pinned)});
+  return {};
 }
 
 }  // namespace cluster::calls

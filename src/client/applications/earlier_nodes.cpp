@@ -20,19 +20,6 @@ Result<bool> has_current_masters(const ApplicationRun& run) {
   return masters_know(run.call, std::move(request)).get();
 }
 
-// Returns the host name of an agent that runs images, but lacks the setting; empty if none is seen.
-Result<std::string> agent_without_file_owner(const ApplicationRun& run) {
-  const auto agents = run.call.ask<wire::AgentRows>(wire::GetAgents()).get();
-  if (!agents && agents.error().code != Errc::permission) return agents.error();
-  if (!agents) return std::string();
-  for (const wire::AgentRow& agent : agents->rows) {
-    if (agent.connected && unmet_need({"image"}, agent.features).empty() &&
-        !unmet_need({"file_owner"}, agent.features).empty())
-      return agent.record.hostname;
-  }
-  return std::string();
-}
-
 bool keeps_files_in_all_releases(const SpecChange& change) {
   return change.field.starts_with("deployment.") || change.field == "instances" ||
          change.field == "colocate_resources";
@@ -51,12 +38,24 @@ bool may_come_from_conversion(const SpecChange& change) {
 
 }  // namespace
 
+Result<std::string> agent_without_feature(const ApplicationRun& run, const std::string& feature) {
+  const auto agents = run.call.ask<wire::AgentRows>(wire::GetAgents()).get();
+  if (!agents && agents.error().code != Errc::permission) return agents.error();
+  if (!agents) return std::string();
+  for (const wire::AgentRow& agent : agents->rows) {
+    if (agent.connected && unmet_need({"image"}, agent.features).empty() &&
+        !unmet_need({feature}, agent.features).empty())
+      return agent.record.hostname;
+  }
+  return std::string();
+}
+
 Result<void> withhold_file_owners(ApplicationRun& run) {
   for (ApplicationJob& job : run.spec.jobs) {
     TaskSettings& tasks = job.spec.stages.front().settings;
     if (tasks.file_owner.empty() || run.notes.contains(file_owner_note_prefix + job.spec.name))
       continue;
-    const auto earlier = agent_without_file_owner(run);
+    const auto earlier = agent_without_feature(run, "file_owner");
     if (!earlier) return earlier.error();
     if (earlier->empty()) break;
     tasks.file_owner.clear();

@@ -7,9 +7,7 @@
 
 #include "client/applications/application_run.hpp"
 #include "client/applications/service_states.hpp"
-#include "client/lookups/feature_objects.hpp"
-#include "client/start.hpp"
-#include "client/steps/in_parallel.hpp"
+#include "client/teams/service_order.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -20,22 +18,15 @@ std::string tag_note_prefix(const ApplicationRun& run) {
 
 // The result includes orphans, and begins with the service that was deployed last.
 Result<std::vector<wire::ServiceRow>> read_own_services(const ApplicationRun& run) {
-  std::vector<std::string> names;
-  for (const auto& [key, note] : run.notes) {
-    if (!key.starts_with(job_note_prefix) || note != "service") continue;
-    const std::string name = key.substr(job_note_prefix.size());
-    if (!run.foreign_jobs.contains(name)) names.push_back(name);
-  }
-  std::vector<wire::ServiceRow> rows(names.size());
-  const auto read = run_in_parallel(names.size(), [&](std::size_t i) -> Result<void> {
-    auto row = start(run.client, get_service_row, run.key(names[i])).get();
-    if (!row) return row.error().code == Errc::not_found ? Result<void>() : row.error();
-    rows[i] = *std::move(row);
-    return {};
+  auto rows = services_of_project(run.call);
+  if (!rows) return rows;
+  std::erase_if(*rows, [&](const wire::ServiceRow& row) {
+    const std::string name = plain_service_name(row);
+    const auto note = run.notes.find(std::string(job_note_prefix) + name);
+    return note == run.notes.end() || note->second != "service" ||
+           run.foreign_jobs.contains(name) || row.record.versions.empty();
   });
-  if (!read) return read.error();
-  std::erase_if(rows, [](const wire::ServiceRow& row) { return row.record.versions.empty(); });
-  std::ranges::sort(rows, std::greater{}, [](const wire::ServiceRow& row) {
+  std::ranges::sort(*rows, std::greater{}, [](const wire::ServiceRow& row) {
     return row.record.versions.back().deployed_at;
   });
   return rows;
@@ -170,6 +161,16 @@ JobSpec with_image_digests(const ApplicationRun& run, const ApplicationJob& job,
   const ImagePins pins = image_pins_of(run, job);
   const std::vector<AgentFeature> features{{.name = std::string(feature_image_digests)}};
   for (StageSpec& stage : spec.stages) apply_pins(stage.settings, pins, features);
+  return spec;
+}
+
+Result<JobSpec> with_batch_digests(ApplicationRun& run, const ApplicationJob& job, JobSpec spec) {
+  if (image_pins_of(run, job).empty()) return spec;
+  const auto agent = agent_without_feature(run, std::string(feature_image_digests));
+  if (!agent) return agent.error();
+  if (agent->empty()) return with_image_digests(run, job, std::move(spec));
+  run.warn(job.spec.name,
+           "its image is not pinned, because agent " + *agent + " accepts no digests");
   return spec;
 }
 

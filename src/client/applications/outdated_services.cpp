@@ -4,8 +4,6 @@
 
 #include "client/applications/rollout_services.hpp"
 #include "client/applications/service_states.hpp"
-#include "client/lookups/feature_objects.hpp"
-#include "client/start.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -17,7 +15,8 @@ bool may_stop_early(const ApplicationRun& run, const ApplicationJob& job) {
 // Predicts which jobs a rollout replaces. The masters plan each service at most once.
 class RolloutForecast {
  public:
-  explicit RolloutForecast(const ApplicationRun& run) : run_(run) {}
+  RolloutForecast(const ApplicationRun& run, const DeployedServices& deployed)
+      : run_(run), deployed_(deployed) {}
 
   struct Change {
     std::string kept_job{};       // Empty: a new job takes its place.
@@ -49,13 +48,13 @@ class RolloutForecast {
  private:
   Result<std::string> kept_version(const ApplicationJob& job, const JobSpec& spec,
                                    bool& is_running) {
-    const auto row = start(run_.client, get_service_row, run_.key(spec.name)).get();
-    if (!row && row.error().code != Errc::not_found) return row.error();
-    if (!row || (job.runs_again && have_all_instances_exited(*row))) return std::string();
-    const ServiceRecord& service = row->record;
+    if (!deployed_.contains(spec.name)) return std::string();
+    const wire::ServiceRow& row = deployed_.at(spec.name);
+    if (job.runs_again && have_all_instances_exited(row)) return std::string();
+    const ServiceRecord& service = row.record;
     const ServiceVersion* version = find_version(service, intended_version(service));
     if (version == nullptr) return std::string();
-    is_running = intended_count(*row).running > 0;
+    is_running = intended_count(row).running > 0;
     const auto plan = plan_application_service(run_, job, spec);
     if (!plan && (is_failover(plan.error()) || run_.call.ended())) return plan.error();
     const auto is_new = [&](const PlannedStep& step) {
@@ -68,16 +67,17 @@ class RolloutForecast {
   }
 
   const ApplicationRun& run_;
+  const DeployedServices& deployed_;
   std::map<std::string, Change> changes_;
 };
 
 }  // namespace
 
-Result<void> stop_outdated_services(ApplicationRun& run, const DeployedVersions& versions) {
-  RolloutForecast forecast(run);
+Result<void> stop_outdated_services(ApplicationRun& run, const DeployedServices& deployed) {
+  RolloutForecast forecast(run, deployed);
   std::vector<std::string> names;
   for (const ApplicationJob& job : run.spec.jobs) {
-    if (!may_stop_early(run, job) || !versions.contains(job.spec.name)) continue;
+    if (!may_stop_early(run, job) || !deployed.contains(job.spec.name)) continue;
     const auto change = forecast.change_of(job);
     if (!change) return change.error();
     if (!change->kept_job.empty() || !change->follows_change) continue;
@@ -93,10 +93,10 @@ Result<void> stop_outdated_services(ApplicationRun& run, const DeployedVersions&
   return {};
 }
 
-void restore_outdated_services(ApplicationRun& run, const DeployedVersions& versions) {
+void restore_outdated_services(ApplicationRun& run, const DeployedServices& deployed) {
   std::vector<std::string> names;
   for (const ApplicationJob& job : run.spec.jobs) {
-    if (may_stop_early(run, job) && versions.contains(job.spec.name))
+    if (may_stop_early(run, job) && deployed.contains(job.spec.name))
       names.push_back(job.spec.name);
   }
   const auto done = start_for_update(run, std::move(names));

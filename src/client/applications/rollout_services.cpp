@@ -1,26 +1,24 @@
 #include "client/applications/rollout_services.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/bytes/sha256.hpp"
-#include "client/lookups/feature_objects.hpp"
 #include "client/services/deployments.hpp"
 #include "client/start.hpp"
+#include "client/teams/service_order.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::calls {
 
-Result<DeployedVersions> read_deployed_versions(const ApplicationRun& run) {
-  DeployedVersions versions;
-  for (const ApplicationJob& job : run.spec.jobs) {
-    if (job.spec.kind != JobKind::service || (!job.runs_again && !job.stops_early)) continue;
-    const auto row = start(run.client, get_service_row, run.key(job.spec.name)).get();
-    if (!row && row.error().code != Errc::not_found) return row.error();
-    if (!row) continue;
-    if (const ServiceVersion* version = find_version(row->record, intended_version(row->record)))
-      versions[job.spec.name] = *version;
-  }
-  return versions;
+Result<DeployedServices> read_deployed_services(const ApplicationRun& run) {
+  DeployedServices services;
+  const auto needs_them = [](const auto& job) { return job.runs_again || job.stops_early; };
+  if (std::ranges::none_of(run.spec.jobs, needs_them)) return services;
+  const auto rows = services_of_project(run.call);
+  if (!rows) return rows.error();
+  for (const wire::ServiceRow& row : *rows) services[plain_service_name(row)] = row;
+  return services;
 }
 
 JobSpec with_inputs_digest(const ApplicationRun& run, const ApplicationJob& job,

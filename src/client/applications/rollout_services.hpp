@@ -4,16 +4,16 @@
 #include <map>
 #include <string>
 
-#include "api/model/service.hpp"
+#include "api/wire/service_messages.hpp"
 #include "client/applications/application_run.hpp"
 
 namespace cluster::calls {
 
-using DeployedVersions = std::map<std::string, ServiceVersion>;  // By the names of jobs.
+using DeployedServices = std::map<std::string, wire::ServiceRow>;  // By the names of jobs.
 using JobIdsByName = std::map<std::string, std::string>;
 
-// Returns the present versions of the services with `runs_again` or `stops_early`.
-Result<DeployedVersions> read_deployed_versions(const ApplicationRun&);
+// Returns the project's services; none unless a job has `runs_again` or `stops_early`.
+Result<DeployedServices> read_deployed_services(const ApplicationRun&);
 // Makes the job's spec differ when a secret, or a dependency with `restarts`, has changed.
 JobSpec with_inputs_digest(const ApplicationRun&, const ApplicationJob&,
                            const JobIdsByName& dependencies);
@@ -29,8 +29,8 @@ Result<void> abandon_deployment(const Client&, const ServiceRecord&, const Deplo
 // outdated_services.cpp
 
 // Stops the services with `stops_early` that will be replaced after one of their dependencies.
-Result<void> stop_outdated_services(ApplicationRun&, const DeployedVersions&);
+Result<void> stop_outdated_services(ApplicationRun&, const DeployedServices&);
 // Starts those that a failed rollout has left stopped. It reports its own failure as a warning.
-void restore_outdated_services(ApplicationRun&, const DeployedVersions&);
+void restore_outdated_services(ApplicationRun&, const DeployedServices&);
 
 }  // namespace cluster::calls
