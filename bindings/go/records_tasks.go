@@ -56,6 +56,9 @@ type TaskListOptions struct {
 	OpenOnly bool `json:"open_only"`
 	// Lists only this many ended tasks, the latest ones. Nil: 1000.
 	EndedMax *int `json:"ended_max"`
+	// Lists only tasks whose processes may still run on an unreachable agent, even if they count as
+	// lost. `ended_max` does not apply.
+	StrandedOnly bool `json:"stranded_only"`
 }
 
 type TaskTransition struct {

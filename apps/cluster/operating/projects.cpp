@@ -1,6 +1,7 @@
 // `cluster projects`: lists, creates, changes and removes projects.
 #include <cstdio>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -126,12 +127,28 @@ std::string reason_of_kept_project(const Client& client, const std::string& name
          "respond";
 }
 
+void report_stranded_tasks(const Client& client, const std::string& project,
+                           std::set<std::string>& reported) {
+  const auto tasks = client.with_project(project).tasks({.stranded_only = true}).get();
+  if (!tasks) return;
+  for (const TaskInfo& task : *tasks) {
+    if (!reported.insert(task.id).second) continue;
+    complain("warning: task " + task.id + " may still run until agent " + task.agent + " (" +
+             task.hostname + ") returns; use `cluster agents gone " + task.agent +
+             "` if its machine is destroyed");
+  }
+}
+
 int cmd_remove_project(const Client& client, const ProjectCommandOptions& options) {
   const std::string& name = options.name;
   const auto before = client.project(name).get();
+  std::set<std::string> stranded;
+  if (before) report_stranded_tasks(client, name, stranded);
   const auto done = client.with({.timeout = options.wait.limit})
                         .remove_project(name, options.removal, options.change)
                         .get();
+  // The removal may have waited for the loss of an agent.
+  if (before) report_stranded_tasks(client, name, stranded);
   if (!done) return fail(done.error());
   if (before) report_kept_reservations(client, before->role);
   if (before && options.removal.volumes) report_kept_by_role(*before);

@@ -76,7 +76,10 @@ struct TaskListOptions {
   std::string job{};               // The id or name of a job, or a service. Default: all tasks.
   bool open_only = false;          // Omits tasks that have ended.
   std::uint32_t ended_max = 1000;  // Lists only this many ended tasks, the latest ones.
-  CLUSTER_FIELDS(job, open_only, ended_max)
+  // Lists only tasks whose processes may still run on an unreachable agent, even if they count as
+  // lost. `ended_max` does not apply.
+  bool stranded_only = false;
+  CLUSTER_FIELDS(job, open_only, ended_max, stranded_only)
 };
 
 // An agent that is missing from a result, because the request to it has failed.

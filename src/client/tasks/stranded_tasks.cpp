@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <map>
+#include <utility>
 
 #include "api/model/task_ends.hpp"
 #include "client/tasks/task_finder.hpp"
@@ -10,7 +11,7 @@
 
 namespace cluster::calls {
 
-Result<std::vector<TaskInfo>> find_stranded_tasks(const Client& client) {
+Result<std::vector<TaskInfo>> find_stranded_tasks(const Client& client, TaskListOptions options) {
   const auto agents = client.agents().get();
   if (!agents) return agents.error();
   std::map<std::string, const AgentInfo*> absent;
@@ -19,7 +20,9 @@ Result<std::vector<TaskInfo>> find_stranded_tasks(const Client& client) {
       absent[agent.id.value()] = &agent;
   }
   if (absent.empty()) return std::vector<TaskInfo>();
-  auto tasks = client.tasks({.ended_max = all_ended_tasks}).get();
+  options.ended_max = all_ended_tasks;
+  options.stranded_only = false;
+  auto tasks = client.tasks(std::move(options)).get();
   if (!tasks) return tasks;
   std::erase_if(*tasks, [&](const TaskInfo& task) {
     if (!absent.contains(task.agent)) return true;

@@ -10,7 +10,7 @@
 namespace cluster::calls {
 
 // Returns those of the client's project. It blocks.
-Result<std::vector<TaskInfo>> find_stranded_tasks(const Client&);
+Result<std::vector<TaskInfo>> find_stranded_tasks(const Client&, TaskListOptions = {});
 // Returns "web" for a task of the job "shop~web.3".
 std::string plain_service_of_task(const TaskInfo&);
 // Says that the task may still run, and what to do.

@@ -12,7 +12,9 @@
 #include "client/jobs/job_finder.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
+#include "client/steps/on_thread.hpp"
 #include "client/tasks/agent_poll.hpp"
+#include "client/tasks/stranded_tasks.hpp"
 #include "client/tasks/task_finder.hpp"
 
 namespace cluster::calls {
@@ -140,12 +142,22 @@ Op<UsageReport> usage_call(Call call, UsageOptions options) {
   co_return report;
 }
 
+Result<std::vector<TaskInfo>> stranded_tasks_call(const Call& call, const Client& client,
+                                                  const TaskListOptions& options) {
+  return find_stranded_tasks(client.with_project(call.project()), options);
+}
+
 }  // namespace
 }  // namespace cluster::calls
 
 namespace cluster {
 
 Op<std::vector<TaskInfo>> Client::tasks(TaskListOptions options) const {
+  if (options.stranded_only) {
+    return calls::start_on_thread(*this, calls::stranded_tasks_call,
+                                  ClientAccess::borrow(*this, options_.cancel).with(options_),
+                                  std::move(options));
+  }
   options.job = qualified_name(project_, options.job);
   return calls::start(*this, calls::tasks_call, std::move(options));
 }

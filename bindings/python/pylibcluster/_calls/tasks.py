@@ -17,6 +17,7 @@ class TasksCalls(Caller):
         job: str = "",
         open_only: bool = False,
         ended_max: int = 1000,
+        stranded_only: bool = False,
         timeout: Seconds | None = None,
     ) -> list[api.TaskInfo]:
         """Lists the tasks that wait, run or have ended.
@@ -24,11 +25,14 @@ class TasksCalls(Caller):
         `job`: The id or name of a job, or a service. Default: all tasks.
         `open_only`: Omits tasks that have ended.
         `ended_max`: Lists only this many ended tasks, the latest ones.
+        `stranded_only`: Lists only tasks whose processes may still run on an unreachable agent,
+        even if they count as lost. `ended_max` does not apply.
         """
         return await self._call(list[api.TaskInfo], "tasks", timeout, {
             "job": job,
             "open_only": open_only,
             "ended_max": ended_max,
+            "stranded_only": stranded_only,
         })
 
     async def task(self, task: str, *, timeout: Seconds | None = None) -> api.TaskDescription:

@@ -5,6 +5,9 @@ static void describe(Type& type, const TaskListOptions& plain) {
   add(type, plain.job, "job", "The id or name of a job, or a service. Default: all tasks.");
   add(type, plain.open_only, "open_only", "Omits tasks that have ended.");
   add(type, plain.ended_max, "ended_max", "Lists only this many ended tasks, the latest ones.");
+  add(type, plain.stranded_only, "stranded_only",
+      "Lists only tasks whose processes may still run on an unreachable agent, even if they "
+      "count as lost. `ended_max` does not apply.");
 }
 
 static void describe(Type& type, const TaskTransition& plain) {
