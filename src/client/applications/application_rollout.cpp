@@ -232,7 +232,7 @@ class ApplicationRollout {
     const JobSpec& spec = job.spec;
     // Without instances, a deployment succeeds although nothing has completed or is ready.
     if (row.record.instances == 0 && has_fixed_instances(spec))
-      return Error{Errc::failed, "somebody has stopped the service"};
+      return check_service_returns(row, now() - progress_[spec.name].started_at);
     const bool is_ready = std::ranges::none_of(tasks, is_unready_task);
     if (!is_ready && is_awaited(run_.spec, spec.name, DependencyCondition::healthy)) return {};
     std::uint32_t completed = 0;
@@ -245,7 +245,7 @@ class ApplicationRollout {
     if (job.runs_again && is_complete && completed > 0 && !progress_[spec.name].was_active &&
         before_.contains(spec.name) &&
         intended_version(before_[spec.name].record) == row.record.current)
-      return run_again(spec.name);
+      return run_again(spec.name, row.record);
     if (!is_complete && is_awaited(run_.spec, spec.name, DependencyCondition::completed)) {
       const auto count = [&](TaskState state) {
         return std::ranges::count(tasks, state, &TaskInfo::state);
@@ -267,8 +267,8 @@ class ApplicationRollout {
     return {};
   }
 
-  Result<void> run_again(const std::string& name) {
-    const auto deployment = client_.restart(name, {.force = run_.options.force}).get();
+  Result<void> run_again(const std::string& name, const ServiceRecord& service) {
+    const auto deployment = restart_or_join(run_, service);
     if (!deployment) return deployment.error();
     progress_[name].deployment = *deployment;
     progress_[name].has_started = false;

@@ -38,7 +38,7 @@ void warn_about_default_project(const ApplicationRun& run) {
   }
 }
 
-Result<void> open_application_project(ApplicationRun& run) {
+Result<void> open_or_create_project(ApplicationRun& run) {
   const ApplicationSpec& spec = run.spec;
   const auto check_origin = [&]() -> Result<void> {
     if (run.shares_project) return {};
@@ -87,6 +87,14 @@ Result<void> open_application_project(ApplicationRun& run) {
                                                    : run.set_notes({{origin_note, spec.origin}});
 }
 
+// A simultaneous deployment may create the project first.
+Result<void> open_application_project(ApplicationRun& run) {
+  Result<void> opened = open_or_create_project(run);
+  if (opened || opened.error().code != Errc::already_exists) return opened;
+  run.is_new_project = false;
+  return open_or_create_project(run);
+}
+
 Result<void> check_host_users(ApplicationRun& run) {
   for (ApplicationJob& job : run.spec.jobs) {
     const auto warning = drop_forbidden_host_users(run.client, job.spec);
@@ -121,6 +129,7 @@ Result<void> check_external_secrets(ApplicationRun& run) {
       }
     }
   }
+  run.lacks_secrets = !problems.empty();
   return join_problems(problems);
 }
 
@@ -244,7 +253,28 @@ Result<void> collect(ApplicationRun& run) {
   return {};
 }
 
-Result<void> report_problems(ApplicationRun& run) { return join_problems(run.problems); }
+// Removes the project that this call has created, unless somebody else has begun to use it.
+void discard_new_project(ApplicationRun& run) {
+  const std::string& name = run.spec.project;
+  const auto project = run.client.project(name).get();
+  if (!project) return;
+  run.notes = project->notes;
+  if (run.has_noted_jobs() || !run.foreign_jobs.empty() ||
+      project->services + project->jobs + project->schedules + project->secrets > 0)
+    return;
+  // Only an operator can release the name, so the notes may stay.
+  ProjectChange change;
+  for (const auto& [key, note] : project->notes) change.notes[key] = "";
+  const auto bare =
+      run.client.change_project(name, change, {.expected_revision = project->revision}).get();
+  if (bare && run.client.remove_project(name, {}, {.expected_revision = bare->revision}).get())
+    run.report({.text = "removed the empty project " + name});
+}
+
+Result<void> report_problems(ApplicationRun& run) {
+  if (!run.problems.empty() && run.is_new_project && !run.lacks_secrets) discard_new_project(run);
+  return join_problems(run.problems);
+}
 
 // Steps rewrite the spec, so a failed one must leave it as it was for the next attempt.
 Result<void> attempt_preparation(ApplicationRun& run, Result<void> (*step)(ApplicationRun&)) {

@@ -72,6 +72,8 @@ class ProjectStop {
     std::vector<wire::ServiceRow> remaining;
     for (const wire::ServiceRow& row : project_.services) {
       const std::string name = plain_service_name(row);
+      // A simultaneous deployment has replaced the outdated version.
+      if (project_.is_interruption() && is_deploying(row.record)) project_.open.erase(name);
       if (project_.open.contains(name) && row.record.instances == 0) {
         const auto tasks = project_.client.tasks({.job = name, .open_only = true}).get();
         if (!tasks) return tasks.error();

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "base/bytes/sha256.hpp"
+#include "client/applications/service_states.hpp"
+#include "client/lookups/feature_objects.hpp"
 #include "client/services/deployments.hpp"
 #include "client/start.hpp"
 #include "client/teams/service_order.hpp"
@@ -53,6 +55,24 @@ Result<ChangePlan> plan_application_service(const ApplicationRun& run, const App
                   .get();
   if (!plan || run.options.force || plan->refusal.empty()) return plan;
   return Error{Errc::failed, plan->refusal};
+}
+
+Result<Deployment> restart_or_join(const ApplicationRun& run, const ServiceRecord& service) {
+  auto own = run.client.restart(service.name, {.force = run.options.force}).get();
+  if (own || own.error().code != Errc::invalid_argument) return own;
+  const auto row = start(run.client, get_service_row, service.name).get();
+  if (!row) return row.error();
+  const auto& other = row->record.deployment;
+  if (!other || (other == service.deployment && !is_deploying(service))) return own;
+  return Deployment{.service = service.name, .goal = DeploymentGoal::version, .version = other->to};
+}
+
+Result<void> check_service_returns(const wire::ServiceRow& row, Duration waited) {
+  const auto stop = stop_of_service(row.record);
+  if (stop && stop->cause == ScalingCause::dependency_update &&
+      waited < intended_settings(row).deployment.deadline)
+    return {};
+  return Error{Errc::failed, "somebody has stopped the service"};
 }
 
 Result<void> abandon_deployment(const Client& client, const ServiceRecord& service,

@@ -23,6 +23,10 @@ Result<Deployment> deploy_application_service(const ApplicationRun&, const Appli
 // Plans that deployment. Fails if the masters would refuse it.
 Result<ChangePlan> plan_application_service(const ApplicationRun&, const ApplicationJob&,
                                             JobSpec spec);
+// Runs an exited service again. If a simultaneous call has just done so, it returns that run.
+Result<Deployment> restart_or_join(const ApplicationRun&, const ServiceRecord&);
+// Fails for a service without instances, unless a simultaneous rollout is about to start it again.
+Result<void> check_service_returns(const wire::ServiceRow&, Duration waited);
 // Ends the open deployment as the masters do after `failures_max`.
 Result<void> abandon_deployment(const Client&, const ServiceRecord&, const DeploymentSettings&);
 
