@@ -1,5 +1,6 @@
 // Applies what the image of a task declares: its volumes and its health check. Also opens the
 // writable layer that `keep_files` has kept.
+#include <cerrno>
 #include <filesystem>
 
 #include "agentlib/container/remove_tree.hpp"
@@ -81,12 +82,15 @@ Result<std::string> TaskFiles::open_kept_layer(const TaskSpec& spec, const std::
     return image.digest + " " + (job == spec.labels.end() ? "" : job->second);
   };
   const std::string origin = origin_by(job_instance_label);
-  const auto stored = read_file(layer + "/origin");
+  const std::string path = layer + "/origin";
+  const auto stored = read_file(path);
+  if (!stored && errno != ENOENT) return system_error("read " + path, errno);
   if (stored == origin) return layer;
   if (stored != origin_by(files_job_label)) remove_tree(layer);
   std::error_code error;
   std::filesystem::create_directory(layer, error);
-  const int code = error ? error.value() : write_file(layer, "origin", origin, {});
+  const int code =
+      error ? error.value() : write_file(layer, "origin", origin, {.durable = stored.has_value()});
   if (code != 0) return system_error("create " + layer, code);
   return layer;
 }

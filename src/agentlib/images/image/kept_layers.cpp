@@ -60,6 +60,14 @@ Result<void> copy_writable_layer(const std::string& directory, const std::string
   return {};
 }
 
+// After the exchange, the draft is the original. It goes only when no crash can undo the exchange.
+Result<void> remove_layer_draft(const OwnedFile& disk, const std::string& draft) {
+  if (::access(draft.c_str(), F_OK) != 0 && errno == ENOENT) return {};
+  if (::syncfs(disk.get()) != 0) return system_error("sync " + draft, errno);
+  remove_tree(draft);
+  return {};
+}
+
 Result<void> copy_for_kept_ids(const KeptIds& kept, const std::string& layer, const std::string& to,
                                const std::stop_token& cancel) {
   const std::string draft = to + ".draft";
@@ -101,21 +109,24 @@ Result<std::string> layer_for(const KeptIds& kept, const std::string& layer,
 Result<void> convert_writable_layer(const std::string& directory, const KeptIds& unrecorded,
                                     const KeptIds& kept, const std::stop_token& cancel) {
   const std::string draft = directory + ".draft";
-  remove_tree(draft);
+  const OwnedFile disk(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!disk) return system_error("open " + directory, errno);
+  if (auto removed = remove_layer_draft(disk, draft); !removed) return removed;
+  const std::string path = directory + "/" + layer_ids_file;
+  const auto text = read_file(path);
+  if (!text && errno != ENOENT) return system_error("read " + path, errno);
   KeptIds old;
-  std::istringstream record(read_file(directory + "/" + layer_ids_file).value_or(""));
+  std::istringstream record(text.value_or(""));
   const bool is_recorded = !(record >> old.user >> old.group).fail();
   if (is_recorded && old == kept) return {};
   if (!is_recorded) old = unrecorded;
   if (old == kept || trees_of_layer(directory).empty()) return record_layer_ids(directory, kept);
-  const OwnedFile disk(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   Result<void> done = copy_writable_layer(directory, draft, change_of_kept_ids(old, kept), cancel);
   if (done) done = record_layer_ids(draft, kept);
   if (done && (::syncfs(disk.get()) != 0 || ::renameat2(AT_FDCWD, draft.c_str(), AT_FDCWD,
                                                         directory.c_str(), RENAME_EXCHANGE) != 0))
     done = system_error("change the owners in " + directory, errno);
-  // The original is deleted only when no crash can bring its name back.
-  if (done && ::syncfs(disk.get()) != 0) return system_error("sync " + directory, errno);
+  if (done) return remove_layer_draft(disk, draft);
   remove_tree(draft);
   return done;
 }
