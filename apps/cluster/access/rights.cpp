@@ -1,4 +1,4 @@
-// `cluster rights` shows and changes who may do what. `cluster can-i` asks for one right.
+// `cluster rights` shows and changes who may do what. `cluster can-i` checks a permission.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -48,7 +48,7 @@ int cmd_rights(const RightsOptions& options) {
   if (!client) return fail(client.error());
   auto grants = (*client)->grants().get();
   if (!grants) return fail(grants.error());
-  // People without the right `permissions` see only the grants that concern them.
+  // People without the permission `permissions` see only the grants that concern them.
   const std::string refusal = grants->empty() ? refusal_of_list(**client) : "";
   if (grants->empty() && refusal.empty() && !options.json) {
     complain("nobody was granted anything yet, so everybody who can connect may do everything");
@@ -60,7 +60,7 @@ int cmd_rights(const RightsOptions& options) {
   print(list_of(*grants, wall_now()), options.json);
   if (refusal.empty()) return 0;
   return fail(
-      {Errc::permission, "you have no rights, and may not see those of others: " + refusal});
+      {Errc::permission, "you have no permissions, and may not see those of others: " + refusal});
 }
 
 int cmd_grant(const RightsOptions& options) {
@@ -72,7 +72,7 @@ int cmd_grant(const RightsOptions& options) {
       (*client)->grant(options.principal, options.rights, options.scope, options.change).get();
   if (!grant) return fail(grant.error());
   warn_of_grant(options.rights, !grant->role.empty() || !grant->job.empty());
-  if (!before->is_enforced) complain("from now on, everybody else needs rights too");
+  if (!before->is_enforced) complain("from now on, everybody else needs permissions too");
   return print_grant(*grant, options.json);
 }
 
@@ -151,8 +151,8 @@ void add_host_commands(CliCommand rights, const std::shared_ptr<RightsOptions>& 
 }
 
 constexpr const char* rights_help =
-    "view, output, run, run-as, host, kill, exec, framework, keys, secrets, agents, members, "
-    "permissions; or viewer, developer, operator, admin";
+    "Permissions: view, output, run, run-as, host, kill, exec, framework, keys, secrets, agents, "
+    "members, permissions, ingress; or viewer, developer, operator, admin";
 
 void add_object(CliCommand command, RightsOptions& options) {
   command.option("--role", options.scope.role, "Only for this role and its subroles; may end in *");
@@ -194,7 +194,7 @@ void add_rights(CliCommand program) {
       .option("--user", options->scope.users,
               "With run-as: only as this user of the machines; may be repeated")
       .one_at_a_time();
-  revoke.option("rights", options->rights, "Which; default: all of this grant");
+  revoke.option("rights", options->rights, "Permissions; default: all of this grant");
   add_host_commands(rights, options);
   rights.footer(
       "Examples:\n"
@@ -212,7 +212,7 @@ void add_can_i(CliCommand program) {
   const auto options = std::make_shared<RightsOptions>();
   const CliCommand command = program.add("can-i", "Check whether you have a permission",
                                          [options] { return cmd_can_i(*options); });
-  command.option("right", options->rights, "view, output, run, run-as, kill, exec ...")
+  command.option("right", options->rights, "A permission: view, output, run, kill, exec ...")
       .required()
       .count(1, 1);
   add_object(command, *options);

@@ -45,7 +45,7 @@ constexpr SettingFlag setting_flags[] = {
     {"--class", "class", false,
      "production, batch or best-effort: see docs/operations/quotas-and-priorities.md"},
     {"--identity-right", "identity_rights", true,
-     "Limits --identity to these: view, output, run, kill, exec or secrets"},
+     "Limits --identity to these permissions: view, output, run, kill, exec or secrets"},
     {"--set", "", false,
      "KEY=VALUE: any setting of docs/reference/jobfile.md, as in limits.nofile=4096"},
 };
