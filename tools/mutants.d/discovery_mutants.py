@@ -2,6 +2,8 @@
 
 TESTS = ("operator/discovery_test",)
 CHANGES = "src/master/operator/changes/"
+MIRROR = "src/master/operator/mirror/discovery_mirror.cpp"
+MIRROR_TESTS = ("operator/mirror_test",)
 
 MUTANTS = [
     ("only its project learns of a published port", CHANGES + "audiences.cpp",
@@ -20,4 +22,7 @@ MUTANTS = [
      "if (!topic.buckets.contains(index))", "if (false)", (), TESTS),
     ("an agent keeps its topics under an older leader", "src/agentlib/network/dns/instance_follower.cpp",
      "  forget_topics();\n  const bool is_news", "  const bool is_news", (), TESTS),
+    ("a mirror serves an agent of a later term", MIRROR, " || request.term > term_", "", (), MIRROR_TESTS),
+    ("a mirror sends instances before agents have reported", MIRROR,
+     "is_held_ ? now + limits_.wait_max : now", "now", (), MIRROR_TESTS),
 ]

@@ -321,3 +321,39 @@ TEST_CASE("destroying the client ends what is open", "[node][admin_client]") {
   REQUIRE_FALSE(answer);
   CHECK(answer.error().code == Errc::closed);
 }
+
+TEST_CASE("polls go to the home, and to the leader only while the home refuses", "[node][admin_client]") {
+  World world;
+  FakeMaster leader(world.host, [](const auto&) { return wire::Done{}; });
+  int asked = 0;
+  FakeMaster home(world.host, [&](const auto&) -> wire::AdminBody {
+    if (++asked == 2) return wire::Failure{Error{Errc::no_leader, "stale"}};
+    return wire::InstanceRows{};
+  });
+  admin::Client client(world.host, {leader.endpoint});
+  const auto is_from_home = [&](const wire::AdminBody& request) {
+    return client.ask(request, seconds(20)).get().value().is<wire::InstanceRows>();
+  };
+  client.set_home(home.endpoint);
+
+  CHECK(is_from_home(wire::GetInstances{}));
+  CHECK_FALSE(is_from_home(question));
+  CHECK_FALSE(is_from_home(wire::GetInstances{}));
+  CHECK(is_from_home(wire::GetInstances{}));
+  client.set_home(deserted(world.host));
+  CHECK_FALSE(is_from_home(wire::GetInstances{}));
+}
+
+TEST_CASE("an open poll moves to a new home, which also stands in for an unreachable leader", "[node][admin_client]") {
+  World world;
+  FakeMaster paused(world.host, [](const auto&) { return std::nullopt; });
+  FakeMaster home(world.host, [](const auto&) { return wire::Done{}; });
+  admin::Client client(world.host, {deserted(world.host)});
+  client.set_home(paused.endpoint);
+  auto poll = client.ask(wire::GetInstances{.wait = seconds(30)}, seconds(20));
+
+  client.set_home(home.endpoint);
+
+  CHECK(std::move(poll).get());
+  CHECK(client.ask(wire::LocateImages{}, seconds(20)).get());
+}

@@ -12,6 +12,8 @@
 #include <map>
 #include <mutex>
 
+#include "api/admin/client.hpp"
+#include "api/model/format.hpp"
 #include "api/wire/agent_messages.hpp"
 #include "cluster/node.hpp"
 #include "cluster/runtime.hpp"
@@ -150,6 +152,18 @@ class Member {
     log.reset();
     registry_.reset();
     runtime::run_on_node(host_, [&] { host_.transport().stop_listening(listener_); });
+  }
+
+  void propose(const ClusterCommand& command) {
+    runtime::run_on_node(host_, [&] {
+      master_->act([command](master::Timestamp, master::Core*, master::Effects& effects) { effects.propose(command); });
+    });
+  }
+  std::uint32_t format() {
+    REQUIRE(log->read_barrier().get());
+    std::uint32_t number = 0;
+    runtime::run_on_node(host_, [&] { number = registry_->state().format(); });
+    return number;
   }
 
   double metric(const std::string& name) {
@@ -529,6 +543,44 @@ TEST_CASE("a leader that is fenced sends everyone to the next one, where work go
         wire::AdminBody(wire::AdminRedirect{three.of(next).endpoint}));
   CHECK(
       ask(three.outside.host(), three.of(next).endpoint, wire::GetAgents{}).is<wire::AgentRows>());
+}
+
+TEST_CASE("a home answers its agents on one connection, whichever master leads", "[node][mirror]") {
+  Three three;
+  int leader = three.diary.leader();
+  const int number = leader % 3 + 1;
+  Member& home = three.of(number);
+  while (home.format() < registry::format_of_mirrors)
+    three.of(leader).propose(RaiseFormat{.format = registry::format_of_mirrors});
+  admin::Client client(three.outside.host(), three.endpoints);
+  client.set_home(home.endpoint);
+  const wire::GetInstances probe{.addressed = true, .changes = true, .agent = "a"};
+  wire::GetInstances poll = probe;
+  poll.wait = seconds(1);
+  wire::GetInstances routes{.exposed = true, .routes = true};
+  routes.cursor = client.ask(routes, seconds(60)).get().value().get<wire::InstanceRows>().cursor;
+  routes.wait = seconds(1);
+
+  for (const int next : {number % 3 + 1, number, leader}) {
+    auto mirrored = client.ask(poll, seconds(60));
+    auto forwarded = client.ask(routes, seconds(60));
+    const auto probed = admin::expect<wire::DiscoveryUpdate>(client.ask(probe, seconds(60)).get());
+    CHECK(probed.value().term == three.of(leader).log->leadership().term);
+
+    REQUIRE(three.of(next).log->start_writer().get());
+    leader = next;
+
+    CHECK(admin::expect<wire::DiscoveryUpdate>(std::move(mirrored).get()).has_value());
+    CHECK(admin::expect<wire::InstanceRows>(std::move(forwarded).get()).has_value());
+    REQUIRE(home.log->read_barrier().get());
+  }
+
+  CHECK(home.metric("cluster_master_mirror_responses_total") >= 3);
+  CHECK(home.metric("cluster_master_forwarded_reads_total") >= 3);
+  const Metrics of_client = three.outside.host().metrics();
+  const auto dials = std::ranges::find(of_client, "cluster_net_dialed_total", &Metric::name);
+  REQUIRE(dials != of_client.end());
+  CHECK(dials->value == 1);
 }
 
 TEST_CASE("when the leading master dies another one leads, and nothing that was accepted is lost",

@@ -285,11 +285,14 @@ void disturb_discovery(DiscoveryWorld& world, int step, bool has_restarts) {
   }
 }
 
+std::uint64_t discovery_seeds() {
+  const char* wanted = std::getenv("CLUSTER_DISCOVERY_SEEDS");  // The number of seeds to run.
+  return wanted == nullptr ? 20 : std::strtoull(wanted, nullptr, 10);
+}
+
 TEST_CASE("agents converge despite lost messages, failovers and older leaders",
           "[operator][discovery]") {
-  const char* wanted = std::getenv("CLUSTER_DISCOVERY_SEEDS");  // The number of seeds to run.
-  const std::uint64_t seeds = wanted == nullptr ? 20 : std::strtoull(wanted, nullptr, 10);
-  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+  for (std::uint64_t seed = 1; seed <= discovery_seeds(); ++seed) {
     INFO("seed " << seed);
     DiscoveryWorld world(6, seed);
     const bool has_restarts = seed % 2 == 0;
@@ -309,6 +312,74 @@ TEST_CASE("agents converge despite lost messages, failovers and older leaders",
     // A follower would hide a wrong update by starting again.
     for (const auto& agent : world.agents) REQUIRE((has_restarts || agent.whole_lists == 1));
   }
+}
+
+void disturb_homes(DiscoveryWorld& world) {
+  Random& random = world.random;
+  DiscoveryWorld::Home& home = world.homes.at(random.below(2));
+  DiscoveryWorld::Agent& agent = world.agents[random.below(world.agents.size())];
+  switch (random.below(8)) {
+    case 0: home.is_cut_off = !home.is_cut_off; break;
+    case 1: home.lag = std::chrono::milliseconds(random.below(1500)); break;
+    case 2:
+      if (home.mirror) std::exchange(home.mirror, nullptr)->stop(wire::AdminRedirect{});
+      break;
+    case 3: agent.home.reset(); break;
+    case 4: return world.run(random.chance(1, 4) ? home_hold_max : 1s);
+    default: agent.home = random.below(2);
+  }
+}
+
+TEST_CASE("through faulty mirrors, the barrier holds, no agent goes back, and all converge", "[operator][discovery][mirror]") {
+  std::size_t barriers = 0;
+  for (std::uint64_t seed = 1; seed <= discovery_seeds(); ++seed) {
+    INFO("seed " << seed);
+    DiscoveryWorld world(6, seed);
+    world.limits.linger = 1s;
+    world.limits.turn_cost_max = seed % 3 == 0 ? 25 : 2000;
+    world.loses_messages = seed % 2 == 0;
+    world.lead();
+    world.start("blog~web", {5});
+    // All agents get the subnets of machines, whose number only grows here.
+    const std::uint32_t first_machine = 100;
+    std::uint32_t next_machine = first_machine;
+    for (auto& agent : world.agents) {
+      agent.on_rows = [&agent, most = std::ptrdiff_t(0)]() mutable {
+        const auto machines = std::ranges::count_if(agent.known.network, [](const auto& one) { return one.second.agent.size() > 2; });
+        CHECK(machines >= most);
+        most = machines;
+      };
+    }
+    for (int step = 1; step <= 60; ++step) {
+      world.has_faults = true;
+      disturb_discovery(world, step, false);
+      disturb_homes(world);
+      world.join(next_machine++);
+      const auto number = static_cast<std::uint32_t>(world.random.below(6));
+      const std::string job = "own" + std::to_string(step) + "~job";
+      world.start(job, {number});
+      auto& agent = world.agents[number];
+      // A task starts without the barrier if a request fails.
+      agent.follower->catch_up([&world, &agent, &barriers, job, before = agent.failures] {
+        const TaskRecord* task = world.state.find(TaskKey{jobs_framework(), TaskId(job + ".main.0.1")});
+        if (world.loses_messages || agent.failures != before) return;
+        if (task == nullptr || is_terminal(task->status.state)) return;
+        ++barriers;
+        CHECK(agent.known.addressed().contains(job));
+      });
+      world.run(std::chrono::milliseconds(world.random.below(600)));
+      if (step % 20 != 0) continue;
+      world.has_faults = false;
+      for (auto& home : world.homes) {
+        home.is_cut_off = false;
+        home.lag = {};
+      }
+      world.run(10s);
+      check_followers(world);
+    }
+    for (const auto& agent : world.agents) REQUIRE(agent.whole_lists == 1);
+  }
+  CHECK(barriers > 5 * discovery_seeds());
 }
 
 }  // namespace

@@ -1,7 +1,8 @@
-// A leader's discovery and the agents' real followers, connected by a network that a test controls.
+// A leader's discovery, two mirrors and the agents' real followers, on a network that a test controls.
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <functional>
 #include <map>
@@ -16,6 +17,7 @@
 #include "api/model/project.hpp"
 #include "base/random.hpp"
 #include "master/operator/changes/instance_waits.hpp"
+#include "master/operator/mirror/discovery_mirror.hpp"
 #include "master/state/task_network.hpp"
 #include "tests/catch.hpp"
 
@@ -98,6 +100,18 @@ struct DiscoveryWorld {
     std::size_t instances_sent = 0;
     std::size_t whole_lists = 0;
     std::unique_ptr<dns::InstanceFollower> follower;
+    std::optional<std::size_t> home;  // The mirror that it asks; none: the leader.
+    std::size_t failures = 0;
+    std::function<void()> on_rows;
+  };
+  struct Home {
+    std::shared_ptr<DiscoveryMirror> mirror;
+    std::uint64_t term = 0;
+    bool is_cut_off = false;  // It reaches its agents, but not the leader.
+    Duration lag{};           // Delays the leader's responses.
+    std::size_t syncs = 0;
+    std::size_t buckets = 0;
+    std::size_t agent_rows = 0;
   };
 
   explicit DiscoveryWorld(std::uint32_t count, std::uint64_t seed = 1)
@@ -203,6 +217,7 @@ struct DiscoveryWorld {
         [&agent](const wire::InstanceRows& rows) {
           agent.whole_lists += rows.is_change ? 0 : 1;
           agent.known.apply(rows);
+          if (agent.on_rows) agent.on_rows();
         },
         wire::GetInstances{.addressed = true, .changes = true, .agent = id_of(number).value()});
   }
@@ -215,19 +230,56 @@ struct DiscoveryWorld {
         for (const wire::DiscoveryBucket& bucket : update->buckets)
           agent.instances_sent += wire::decode_bucket(bucket.rows.view())->instances.size();
       }
-      transmit([promise, bytes = wire::encode(wire::AdminMessage{1, response})] {
-        promise->complete(wire::decode_admin_message(bytes.view()).value().body);
+      transmit([&agent, promise, bytes = wire::encode(wire::AdminMessage{1, response})] {
+        wire::AdminBody body = wire::decode_admin_message(bytes.view()).value().body;
+        if (body.is<wire::Failure, wire::AdminRedirect>()) ++agent.failures;
+        promise->complete(std::move(body));
       });
     };
-    transmit([this, request = std::move(request), reply]() mutable {
+    transmit([this, home = agent.home, request = std::move(request), reply]() mutable {
+      if (home) return mirror_of(homes.at(*home)).on(host.time, request.get<wire::GetInstances>(), {}, reply);
       if (is_old_leader) request.get<wire::GetInstances>().agent.clear();
       waits->on(host.time, {.body = request, .caller = {.name = "agent:any"}}, reply);
     });
     return promise->op();
   }
-  void transmit(std::function<void()> deliver) {
+  DiscoveryMirror& mirror_of(Home& home) {
+    if (!home.mirror) {
+      home.mirror = std::make_shared<DiscoveryMirror>(host.time, limits);
+      home.mirror->on_leader(host.time, home.term);
+    }
+    if (!home.is_cut_off && std::exchange(home.term, term) != term) home.mirror->on_leader(host.time, term);
+    return *home.mirror;
+  }
+  void run_mirror(Home& home) {
+    if (!home.mirror || mirror_of(home).deadline() > host.time) return;
+    if (home.mirror->is_unused(host.time)) return home.mirror.reset();
+    const DiscoveryMirror::Effects effects = home.mirror->work(host.time);
+    for (const DiscoveryAnswer& one : effects.answers) one.reply(one.pending.encode());
+    for (const DiscoveryMirror::Call& call : effects.calls) call_leader(home, call);
+  }
+  void call_leader(Home& home, const DiscoveryMirror::Call& call) {
+    if (call.request.wait == Duration::zero()) ++home.syncs;
+    const auto promise = std::make_shared<Promise<wire::AdminBody>>();
+    promise->op().then([this, id = call.id, weak = std::weak_ptr(home.mirror)](const Result<wire::AdminBody>& body) {
+      if (const auto mirror = weak.lock()) mirror->on_response(host.time, id, body);
+    });
+    const Reply reply = [this, &home, promise](const wire::AdminBody& response) {
+      const auto* update = response.get_if<wire::DiscoveryUpdate>();
+      if (update == nullptr || home.is_cut_off) return;
+      home.buckets += update->buckets.size();
+      home.agent_rows += update->mirror.value().agents.size();
+      transmit([promise, bytes = wire::encode(wire::AdminMessage{1, response})] {
+        promise->complete(wire::decode_admin_message(bytes.view()).value().body);
+      }, home.lag);
+    };
+    transmit([this, &home, request = call.request, reply] {
+      if (!home.is_cut_off) waits->on(host.time, {.body = request, .caller = {.is_trusted = true}}, reply);
+    });
+  }
+  void transmit(std::function<void()> deliver, Duration lag = {}) {
     const std::chrono::milliseconds delay(has_faults ? random.below(200) : 0);
-    in_flight.emplace(host.time + delay, std::move(deliver));
+    in_flight.emplace(host.time + delay + lag, std::move(deliver));
   }
 
   void run(Duration time = std::chrono::seconds(3)) {
@@ -235,11 +287,14 @@ struct DiscoveryWorld {
       host.advance(std::chrono::milliseconds(10));
       while (!in_flight.empty() && in_flight.begin()->first <= host.time) {
         const auto message = in_flight.extract(in_flight.begin());
-        if (!has_faults || !random.chance(1, 10)) message.mapped()();
+        if (!has_faults || !loses_messages || !random.chance(1, 10)) message.mapped()();
       }
       const std::uint64_t visits = waits->agents().visits();
-      for (const DiscoveryAnswer& one : waits->agents().answer_due(host.time, sources()))
+      for (DiscoveryAnswer& one : waits->agents().answer_due(host.time, sources())) {
+        one.pending.update.term = term;
         one.reply(one.pending.encode());
+      }
+      for (Home& home : homes) run_mirror(home);
       turn_visits_max = std::max(turn_visits_max, waits->agents().visits() - visits);
       if (waits->deadline() > host.time) continue;
       for (const InstanceAnswer& one : waits->answer_due(host.time, sources())) {
@@ -249,6 +304,7 @@ struct DiscoveryWorld {
   }
   void reset_counts() {
     for (Agent& agent : agents) agent.responses = agent.instances_sent = agent.whole_lists = 0;
+    for (Home& home : homes) home.syncs = home.buckets = home.agent_rows = 0;
   }
 
   Random random;
@@ -261,8 +317,10 @@ struct DiscoveryWorld {
   std::set<TaskId> unready;
   bool is_old_leader = false;
   bool has_faults = false;
+  bool loses_messages = true;  // False: faults only delay them.
   std::uint64_t turn_visits_max = 0;
   std::multimap<Time, std::function<void()>> in_flight;
+  std::array<Home, 2> homes;
   std::vector<Agent> agents;
 };
 
