@@ -54,6 +54,10 @@ void AdminSocket::set_masters(const std::vector<Endpoint>& masters) {
   if (client_) client_->set_masters(masters);
 }
 
+void AdminSocket::set_home(const Endpoint& home) {
+  if (client_) client_->set_home(home);
+}
+
 void AdminSocket::handle(const operators::Request& request, operators::Reply reply) {
   if (request.body.is<wire::GetNode>()) {
     return reply(wire::NodeAnswer{status_()});

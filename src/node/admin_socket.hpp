@@ -45,6 +45,7 @@ class AdminSocket {
   void forward_to(std::vector<Endpoint> masters);
   // Replaces the masters of a node that is no member. Open requests continue.
   void set_masters(const std::vector<Endpoint>& masters);
+  void set_home(const Endpoint&);  // See `admin::Client`.
 
   Metrics metrics() const;
 

@@ -244,6 +244,7 @@ void Node::Impl::follow_home(const Endpoint& master) {
   if (is_closed) return;
   agent_home = master;
   if (network) network->set_home(master);
+  if (socket) socket->set_home(master);
   if (backend != nullptr) backend->set_home(master);
 }
 

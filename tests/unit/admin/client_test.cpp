@@ -322,7 +322,8 @@ TEST_CASE("destroying the client ends what is open", "[node][admin_client]") {
   CHECK(answer.error().code == Errc::closed);
 }
 
-TEST_CASE("polls go to the home, and to the leader only while the home refuses", "[node][admin_client]") {
+TEST_CASE("polls go to the home, and to the leader only while the home refuses",
+          "[node][admin_client]") {
   World world;
   FakeMaster leader(world.host, [](const auto&) { return wire::Done{}; });
   int asked = 0;
@@ -344,7 +345,8 @@ TEST_CASE("polls go to the home, and to the leader only while the home refuses",
   CHECK_FALSE(is_from_home(wire::GetInstances{}));
 }
 
-TEST_CASE("an open poll moves to a new home, which also stands in for an unreachable leader", "[node][admin_client]") {
+TEST_CASE("an open poll moves to a new home, which also stands in for an unreachable leader",
+          "[node][admin_client]") {
   World world;
   FakeMaster paused(world.host, [](const auto&) { return std::nullopt; });
   FakeMaster home(world.host, [](const auto&) { return wire::Done{}; });

@@ -156,7 +156,9 @@ class Member {
 
   void propose(const ClusterCommand& command) {
     runtime::run_on_node(host_, [&] {
-      master_->act([command](master::Timestamp, master::Core*, master::Effects& effects) { effects.propose(command); });
+      master_->act([command](master::Timestamp, master::Core*, master::Effects& effects) {
+        effects.propose(command);
+      });
     });
   }
   std::uint32_t format() {

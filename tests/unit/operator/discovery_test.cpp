@@ -330,7 +330,8 @@ void disturb_homes(DiscoveryWorld& world) {
   }
 }
 
-TEST_CASE("through faulty mirrors, the barrier holds, no agent goes back, and all converge", "[operator][discovery][mirror]") {
+TEST_CASE("through faulty mirrors, the barrier holds, no agent goes back, and all converge",
+          "[operator][discovery][mirror]") {
   std::size_t barriers = 0;
   for (std::uint64_t seed = 1; seed <= discovery_seeds(); ++seed) {
     INFO("seed " << seed);
@@ -345,7 +346,8 @@ TEST_CASE("through faulty mirrors, the barrier holds, no agent goes back, and al
     std::uint32_t next_machine = first_machine;
     for (auto& agent : world.agents) {
       agent.on_rows = [&agent, most = std::ptrdiff_t(0)]() mutable {
-        const auto machines = std::ranges::count_if(agent.known.network, [](const auto& one) { return one.second.agent.size() > 2; });
+        const auto machines = std::ranges::count_if(
+            agent.known.network, [](const auto& one) { return one.second.agent.size() > 2; });
         CHECK(machines >= most);
         most = machines;
       };
@@ -361,7 +363,8 @@ TEST_CASE("through faulty mirrors, the barrier holds, no agent goes back, and al
       auto& agent = world.agents[number];
       // A task starts without the barrier if a request fails.
       agent.follower->catch_up([&world, &agent, &barriers, job, before = agent.failures] {
-        const TaskRecord* task = world.state.find(TaskKey{jobs_framework(), TaskId(job + ".main.0.1")});
+        const TaskRecord* task =
+            world.state.find(TaskKey{jobs_framework(), TaskId(job + ".main.0.1")});
         if (world.loses_messages || agent.failures != before) return;
         if (task == nullptr || is_terminal(task->status.state)) return;
         ++barriers;

@@ -1,4 +1,5 @@
-// A leader's discovery, two mirrors and the agents' real followers, on a network that a test controls.
+// A leader's discovery, two mirrors and the agents' real followers, on a network that a test
+// controls.
 #pragma once
 
 #include <algorithm>
@@ -237,7 +238,9 @@ struct DiscoveryWorld {
       });
     };
     transmit([this, home = agent.home, request = std::move(request), reply]() mutable {
-      if (home) return mirror_of(homes.at(*home)).on(host.time, request.get<wire::GetInstances>(), {}, reply);
+      if (home)
+        return mirror_of(homes.at(*home))
+            .on(host.time, request.get<wire::GetInstances>(), {}, reply);
       if (is_old_leader) request.get<wire::GetInstances>().agent.clear();
       waits->on(host.time, {.body = request, .caller = {.name = "agent:any"}}, reply);
     });
@@ -248,7 +251,8 @@ struct DiscoveryWorld {
       home.mirror = std::make_shared<DiscoveryMirror>(host.time, limits);
       home.mirror->on_leader(host.time, home.term);
     }
-    if (!home.is_cut_off && std::exchange(home.term, term) != term) home.mirror->on_leader(host.time, term);
+    if (!home.is_cut_off && std::exchange(home.term, term) != term)
+      home.mirror->on_leader(host.time, term);
     return *home.mirror;
   }
   void run_mirror(Home& home) {
@@ -261,7 +265,8 @@ struct DiscoveryWorld {
   void call_leader(Home& home, const DiscoveryMirror::Call& call) {
     if (call.request.wait == Duration::zero()) ++home.syncs;
     const auto promise = std::make_shared<Promise<wire::AdminBody>>();
-    promise->op().then([this, id = call.id, weak = std::weak_ptr(home.mirror)](const Result<wire::AdminBody>& body) {
+    promise->op().then([this, id = call.id,
+                        weak = std::weak_ptr(home.mirror)](const Result<wire::AdminBody>& body) {
       if (const auto mirror = weak.lock()) mirror->on_response(host.time, id, body);
     });
     const Reply reply = [this, &home, promise](const wire::AdminBody& response) {
@@ -269,12 +274,15 @@ struct DiscoveryWorld {
       if (update == nullptr || home.is_cut_off) return;
       home.buckets += update->buckets.size();
       home.agent_rows += update->mirror.value().agents.size();
-      transmit([promise, bytes = wire::encode(wire::AdminMessage{1, response})] {
-        promise->complete(wire::decode_admin_message(bytes.view()).value().body);
-      }, home.lag);
+      transmit(
+          [promise, bytes = wire::encode(wire::AdminMessage{1, response})] {
+            promise->complete(wire::decode_admin_message(bytes.view()).value().body);
+          },
+          home.lag);
     };
     transmit([this, &home, request = call.request, reply] {
-      if (!home.is_cut_off) waits->on(host.time, {.body = request, .caller = {.is_trusted = true}}, reply);
+      if (!home.is_cut_off)
+        waits->on(host.time, {.body = request, .caller = {.is_trusted = true}}, reply);
     });
   }
   void transmit(std::function<void()> deliver, Duration lag = {}) {

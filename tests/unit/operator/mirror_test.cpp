@@ -1,4 +1,5 @@
-// Tests how a follower answers agents in place of the leader. discovery_test.cpp adds random faults.
+// Tests how a follower answers agents in place of the leader. discovery_test.cpp adds random
+// faults.
 #include "api/model/caller.hpp"
 #include "master/operator/mirror/home_requests.hpp"
 #include "tests/unit/operator/discovery_world.hpp"
@@ -22,7 +23,8 @@ struct MirroredWorld : DiscoveryWorld {
   }
 };
 
-TEST_CASE("a mirror copies only what changes, and tells only the agents that need it", "[operator][mirror]") {
+TEST_CASE("a mirror copies only what changes, and tells only the agents that need it",
+          "[operator][mirror]") {
   MirroredWorld world;
   REQUIRE(world.waits->agents().waiting() == 0);
   world.run(5s);
@@ -69,7 +71,8 @@ TEST_CASE("a sync that was sent before a barrier does not confirm it", "[operato
   CHECK(knew == true);
 }
 
-TEST_CASE("polls at a mirror survive a failover, and wait for the agents' reports", "[operator][mirror]") {
+TEST_CASE("polls at a mirror survive a failover, and wait for the agents' reports",
+          "[operator][mirror]") {
   MirroredWorld world;
   world.set_connected(1, false);
   world.lead();
@@ -151,13 +154,15 @@ TEST_CASE("a mirror starts again after an update that does not add up", "[operat
 
 TEST_CASE("a home never lends its own rights to a request", "[operator][mirror]") {
   const auto token_of = [](const Caller& caller, bool uses_tls = true) {
-    return forwarding_token({.body = wire::GetInstances{}, .caller = caller}, uses_tls, true).value_or("refused");
+    return forwarding_token({.body = wire::GetInstances{}, .caller = caller}, uses_tls, true)
+        .value_or("refused");
   };
   const Caller agent{.name = "agent:edge", .from = "10.0.0.9"};
 
   CHECK(impersonated_caller({.token = token_of(agent), .is_trusted = true}) == agent);
   CHECK(token_of({.name = agent.name, .token = "cluster_1_2"}) == "cluster_1_2");
-  CHECK(token_of({.name = agent.name, .token = impersonation_token({.name = "admin"})}) == "refused");
+  CHECK(token_of({.name = agent.name, .token = impersonation_token({.name = "admin"})}) ==
+        "refused");
   CHECK(token_of({.name = anonymous_peer}) == "refused");
   CHECK(token_of({.name = "alice"}) == "refused");
   CHECK(token_of({}, false) == "refused");
