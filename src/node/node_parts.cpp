@@ -258,8 +258,9 @@ void Node::Impl::open_socket() {
   }
   runtime::run_on_node(outer, [&] {
     socket = *std::move(opened);
-    if (master) return socket->forward_to({own_endpoint(master->endpoint())});
+    if (master) socket->forward_to({own_endpoint(master->endpoint())});
     if (!options.is_member) socket->forward_to(options.agent->masters);
+    if (agent_home) socket->set_home(*agent_home);
   });
 }
 
