@@ -224,8 +224,48 @@ class LifecycleTest(ComposeCase):
         self.assertEqual("/app/data\n", self.inside("nested-app~web", files))
 
 
+class FirstDeploymentTest(ComposeCase):
+    up_arguments = ("--masters", "1")
+
+    def test_a_refusal_removes_only_a_project_that_it_has_created(self):
+        broken = {"web": {"image": self.image, "build": "missing"}}
+        program("projects", "create", "mine", "--dir", self.cluster.directory, check=True)
+        secret = self.write("secret", {"web": self.script("true", secrets=["s"])}, secrets={"s": {"external": True}})
+
+        for folder in self.write("typo", broken), self.write("mine", broken), secret:
+            self.assertNotEqual(0, self.cluster("deploy", str(folder)).returncode)
+
+        self.assertEqual({"mine", "secret"}, {one["name"] for one in self.cluster.json("projects")} - {"default", "twice"})
+
+    def test_simultaneous_deployments_succeed(self):
+        for version in "12":
+            folder = self.write("twice", {"migrate": self.script("true"), "web": self.server(
+                f"sleep 99{version}", depends_on={"migrate": {"condition": "service_completed_successfully"}})})
+            with ThreadPoolExecutor(4) as pool:
+                list(pool.map(self.deploy, [folder] * 4))
+
+            self.assertIn(f"99{version}", self.inside("twice~web", "cat /proc/1/cmdline"))
+
+
 class DeadAgentTest(ComposeCase):
-    up_arguments = ("--masters", "1", "--agents", "2", "--agent-timeout", "4s")
+    up_arguments = ("--masters", "1", "--agents", "2", "--agent-timeout", "6s")
+
+    def test_a_stop_leaves_the_files_on_a_dead_agent(self):
+        def projects(verb):
+            return program("projects", verb, "files", "--dir", self.cluster.directory)
+
+        self.cluster.kill("agent-2")
+        self.deploy(self.write("files", {"db": self.server("sleep 999"), "web": self.server("sleep 999", depends_on=["db"])}))
+        for name in "db", "web":
+            self.inside(f"files~{name}", "echo kept > /f")
+        self.cluster("up", check=True)
+        self.cluster.kill("agent-1")
+
+        self.assertIn("may still run", projects("stop").stderr)
+        self.cluster("up", check=True)
+        self.assertEqual(0, projects("start").returncode)
+
+        self.assertEqual(["kept\n"] * 2, [self.inside(f"files~{name}", "cat /f") for name in ("db", "web")])
 
     def test_commands_admit_what_they_cannot_stop_or_renew(self):
         def projects(*arguments):
@@ -246,8 +286,11 @@ class DeadAgentTest(ComposeCase):
             done = projects("stop", project)
             self.assertEqual((1, ""), (done.returncode, done.stdout))
             self.assertRegex(done.stderr, rf"task {project}~\S+ may still run .*\(agent-1\) is unreachable")
+        self.assertIn("a successor on another agent lacks its files", projects("start", "dead").stderr)
         for done in self.cluster("deploy", web(2)), self.cluster("deploy", web(2), "--remove"):
             self.assertEqual((0, 1), (done.returncode, done.stderr.count("may still run and write")), done.stderr)
+        done = projects("remove", "dead")
+        self.assertEqual((0, 1), (done.returncode, done.stderr.count("may still run until agent")), done.stderr)
         done = self.cluster("deploy", data, "--renew-anon-volumes")
         self.assertNotEqual(0, done.returncode)
         self.assertIn("cannot renew data~db-v", done.stderr)

@@ -1,4 +1,6 @@
 #include "base/reasons/sentences.hpp"
+#include "cluster/client/plans.hpp"
+#include "cluster/client/service_history.hpp"
 #include "cluster/task.hpp"
 #include "tests/catch.hpp"
 
@@ -50,6 +52,21 @@ TEST_CASE("a stored status has a reason with values", "[base][reasons]") {
         "proxy");
   CHECK(detail("memory_limit", "it used too much") == TypedReason{"memory_limit"});
   CHECK(detail("", "exited with code 0").empty());
+}
+
+TEST_CASE("the scalings and plans of release 1.0 are understood", "[base][reasons]") {
+  using enum ScalingCause;
+  CHECK(cause_of_scaling({.why = "version 2 is rolled back"}) == rollback);
+  CHECK(cause_of_scaling({.why = "requested by ann until the project starts"}) == project_stop);
+  CHECK(cause_of_scaling({.why = "requested by ann"}) == other);
+  CHECK(cause_of_scaling({.why = "it is rolled back", .cause = project_stop}) == project_stop);
+
+  ChangePlan plan{.summary = "no room. If forced, 1 task starts",
+                  .changes = {{.field = "digest[db:1]", .after = "\"sha256:12\""},
+                              {.field = "digest[web]", .after = "\"varies\""}}};
+  complete_plan(plan);
+  CHECK(plan.refusal == "no room");
+  CHECK(plan.image_digests == std::map<std::string, std::string>{{"db:1", "sha256:12"}});
 }
 
 }  // namespace cluster::reasons

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "api/model/image_volumes.hpp"
+#include "api/wire/resource_messages.hpp"
 #include "client/teams/service_order.hpp"
 #include "tests/unit/client/lossy_call.hpp"
 
@@ -67,6 +68,7 @@ TEST_CASE_METHOD(LayeredApplication, "a shutdown restores only what it has stopp
   CHECK(value_of(client.stop_project("shop", {.shutdown = true})).changed == Names{"api"});
   CHECK(value_of(client.start_project("shop", {.shutdown = true})).changed == Names{"api"});
   CHECK(value_of(client.stop_project("shop")).changed == Names{"api", "db"});
+  CHECK(value_of(client.scaling("db")).decisions.back().cause == ScalingCause::project_stop);
   CHECK(value_of(client.start_project("shop", {.services = {"api"}})).changed ==
         Names{"db", "api"});
   CHECK(error_of(client.stop_project("shop", {.services = {"ghost"}})).code == Errc::not_found);
@@ -147,6 +149,36 @@ TEST_CASE_METHOD(LayeredApplication, "under random faults a renewal deletes only
 
   CHECK(shell("api", "echo ?/f") == "b/f\n");
   CHECK(shell("db", "echo ?/f") == "a/f b/f\n");
+}
+
+TEST_CASE_METHOD(LayeredApplication, "a batch gets a digest only if all agents accept it",
+                 "[client]") {
+  const bool accepts = GENERATE(false, true);
+  const std::string image = "localhost/tool:1";
+  const std::string digest = "sha256:" + std::string(64, 'a');
+  spec.jobs.resize(1);
+  spec.jobs[0].keeps_image = true;
+  spec.jobs[0].spec.stages[0].settings.image = image;
+  const Client by = intercepted_client(cluster, [&](admin::Envelope request,
+                                                    calls::Backend& network) {
+    if (request.body.get_if<wire::PlanRequest>() != nullptr)
+      return Op<wire::AdminBody>::ready(
+          wire::AdminBody(ChangePlan{.image_digests = {{image, digest}}}));
+    if (request.body.get_if<wire::GetAgents>() == nullptr) return network.send(std::move(request));
+    wire::AgentRows agents;
+    agents.rows.emplace_back().connected = true;
+    agents.rows[0].record.hostname = "own";
+    agents.rows[0].features = {{"image"}, {"image.digests", accepts ? "" : "it has its own store"}};
+    return Op<wire::AdminBody>::ready(wire::AdminBody(agents));
+  });
+
+  std::string used;
+  auto events = by.deploy_application(spec, {.force = true, .one_time = "db"});
+  while (const auto event = value_of(events.next())) {
+    if (event->batch) used = event->batch->stages[0].settings.image;
+  }
+
+  CHECK(used == (accepts ? image + "@" + digest : image));
 }
 
 }  // namespace

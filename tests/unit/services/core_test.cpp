@@ -390,5 +390,40 @@ TEST_CASE("a record of another version keeps what this version does not understa
   CHECK(to_json(record) == newer);
 }
 
+TEST_CASE("surplus instances on silent agents stop before these are lost") {
+  const std::uint32_t left = GENERATE(0U, 1U);
+  RunningService world(4);
+  world.silent = {AgentId("a0"), AgentId("a1"), AgentId("a2")};
+
+  REQUIRE(world.change("web", Action::scale, left).empty());
+  world.run(20);
+
+  std::uint32_t wanted = 0;
+  for (const auto& count : world.core->counts("web")) wanted += count.wanted;
+  CHECK(wanted == left);
+  CHECK(world.on("a3") == left);
+}
+
+TEST_CASE("an unreachable writer does not keep the others of a stopped service running") {
+  RolloutCounts counts;
+  counts.leaving = counts.running = counts.old = 2;
+  counts.leaving_ready = counts.old_away = 1;
+
+  CHECK(next_step_alone(counts, {}).stop == 2);
+}
+
+TEST_CASE("a scaling stores its cause only when all masters know causes") {
+  const bool is_known = GENERATE(false, true);
+  RunningService world(1);
+  world.apply(RaiseFormat{.format = is_known ? 12U : 11U});
+
+  const auto changed =
+      change(world.state, world.service("web"), {.name = "web", .cause = ScalingCause::shutdown},
+             {"alice", world.wall});
+
+  REQUIRE(changed);
+  CHECK((to_json(changed->record).find("\"cause\"") != std::string::npos) == is_known);
+}
+
 }  // namespace
 }  // namespace cluster::services
