@@ -20,8 +20,7 @@ from records import Failure, find, median_figures, median_run, parse  # noqa: E4
 
 
 def array_records(rate, same_leader=True):
-    old = {"bench": "array", "tasks": 1000, "per_s": 4000, "leader_cpu_us": 170, "leader_mb": 90, "same_leader": True}
-    return [old | {"baseline": True, "version": "abc"}, old | {"per_s": rate, "same_leader": same_leader}]
+    return [{"bench": "array", "tasks": 1000, "per_s": rate, "same_leader": same_leader, "target": {"per_s": 4000}}]
 
 
 class Parsing(unittest.TestCase):
@@ -47,11 +46,11 @@ class Parsing(unittest.TestCase):
         self.assertEqual({"bench": "nomad", "ms": 2, "idle": {"mib": 20}, "repeats": 3}, median_figures(runs))
 
     def test_headlines_are_medians_of_three_alternating_runs(self) -> None:
-        for part in (measuring.launches, measuring.kubernetes):
+        for part, setups in ((measuring.launches, 2), (measuring.kubernetes, 1)):
             with self.subTest(part.__name__), mock.patch.object(measuring, "programs"):
                 setup = mock.Mock(quick=False)
-                setup.run.side_effect = [[{"projects": 7, "ms": ms}] for ms in (90, 1, 20, 2, 10, 9)]
-                self.assertEqual([20, 2], [record["ms"] for record in part(setup)])
+                setup.run.side_effect = [[{"projects": 7, "ms": ms}] for ms in (90, 1, 20, 2, 10, 9)] * setups
+                self.assertEqual([20, 2] * setups, [record["ms"] for record in part(setup)])
 
     def test_an_array_that_two_leaders_ran_is_not_published(self):
         self.assertRaisesRegex(Failure, "leader changed", page.arrays, array_records(1, same_leader=False))
@@ -77,22 +76,31 @@ class Rendering(unittest.TestCase):
             (root / folder).mkdir(parents=True)
         for name in ("README.md", "docs/reference/benchmarks.md"):
             shutil.copy(ROOT / name, root / name)
-        for rate in (777_000_000, 12_345):
+        for rate, note in ((777_000_000, {"note": "A bead stuck."}), (12_345, {})):
             result = {"date": "2026-01-02", "machine": "an abacus", "seconds": 5, "records": array_records(rate)}
-            (root / page.RESULTS / "arrays.json").write_text(json.dumps(result))
+            (root / page.RESULTS / "arrays.json").write_text(json.dumps(result | note))
             for path, text in page.render(root).items():
                 path.write_text(text)
+            self.assertEqual(bool(note), "A bead stuck." in (root / "docs/reference/benchmarks.md").read_text())
         before, after = ((folder / "docs/reference/benchmarks.md").read_text() for folder in (ROOT, root))
         self.assertIn("| 12,300 | 4,000 | 3.1 |", after)
         self.assertIn("2026-01-02: an abacus", after)
         self.assertNotIn("777,000,000", after)
         self.assertEqual(before.split("bench:arrays")[::2], after.split("bench:arrays")[::2])
-        self.assertNotIn("commit abc", (root / "README.md").read_text())
+        self.assertEqual((ROOT / "README.md").read_text(), (root / "README.md").read_text())
 
     def test_the_readme_compares_only_with_peers_and_limits(self) -> None:
         headlines = page.render(ROOT)[ROOT / "README.md"].split("bench:headlines")[1]
         self.assertRegex(headlines, r"\| [\d,]+ \| the same network hops and syncs without consensus: [\d,]+ \|")
         self.assertNotIn("commit", headlines)
+
+    def test_the_headline_of_launches_is_from_the_usual_setup_of_nomad(self) -> None:
+        idle = {"memory_mib": 1, "cpu_percent": 1}
+        same = {"version": "1", "instances": 5, "one_ms": 1, "empty": idle, "loaded": idle}
+        section = page.launches([{"bench": name, "root": root, "many_ms": ms, **same} for name, root, ms in (
+            ("cluster", None, 10), ("nomad", None, 50), ("cluster", True, 20), ("nomad", True, 40))])
+        self.assertEqual(("launch 5 tasks (ms)", 20, 40), section.headline)
+        self.assertIn("| 10 | 50 | 0.2 |", section.text)
 
     def test_kubernetes_is_compared_only_on_the_same_tasks(self) -> None:
         ours = {"bench": "fill", "agents": 10, "tasks": 300, "cpu_s": 1, "memory_mb": 20, "seconds": 2}

@@ -5,6 +5,7 @@ Usage: launches.py cluster|nomad PROGRAM SINGLE_LAUNCHES INSTANCES IDLE_SECONDS
 measuring.py runs this in an empty directory and in new network and PID namespaces. So all other
 processes belong to the measured system, and end with this script.
 """
+import contextlib
 import json
 import os
 import select
@@ -126,6 +127,17 @@ def idle_cost(seconds: float) -> dict[str, float]:
     return {"cpu_percent": round(100 * used / elapsed, 3), "memory_mib": round(kib / 1024, 1)}
 
 
+def require_task_cgroups(instances: int) -> None:
+    """Either system would also run without cgroups, and the figures would not show it."""
+    groups = set()
+    for process in Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            if (process / "comm").read_bytes() == b"sleep\n":
+                groups.add((process / "cgroup").read_bytes())
+    if len(groups) != instances:
+        sys.exit(f"{instances} tasks run in {len(groups)} cgroups")
+
+
 def main() -> None:
     if os.getppid() != 1 or len(sys.argv) != 6:
         sys.exit("run tools/bench --only launches")
@@ -140,6 +152,8 @@ def main() -> None:
     many = launch(system, "many", "service", instances)
     print(json.dumps({"bench": name, "one_ms": round(1000 * statistics.median(times), 1), "instances": instances,
                       "many_ms": round(1000 * many), "empty": empty, "loaded": idle_cost(idle_seconds)}))
+    if os.geteuid() == 0:
+        require_task_cgroups(instances)
 
 
 if __name__ == "__main__":

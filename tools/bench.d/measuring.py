@@ -7,17 +7,14 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable
+from contextlib import AbstractContextManager
 from pathlib import Path
 
+import isolation
 import mixed_load
 import programs
 from records import Failure, Record, median_figures, median_run, parse
 
-# A program gets only loopback, no cgroups and no privileges, and all its processes end with it. The
-# shell stays as process 1 to reap orphans.
-ISOLATED = ["unshare", "--map-root-user", "--net", "--pid", "--kill-child", "--mount-proc", "sh", "-ec",
-            'ip link set lo up; mount -t tmpfs -o ro none /sys/fs/cgroup; '
-            'unshare --map-user=65534 --map-group=65534 "$@"; exit', "sh"]
 SECONDS_MAX = 900
 HEADLINE_RUNS = 3
 
@@ -25,17 +22,16 @@ HEADLINE_RUNS = 3
 @dataclasses.dataclass
 class Setup:
     build: Path
-    baseline: Path | None
     directory: Path
     quick: bool
 
-    def run(self, *command: object, tools: Path | None = None, isolates_itself: bool = False) -> list[Record]:
+    def run(self, *command: object, tools: Path | None = None,
+            isolate: Callable[[], AbstractContextManager[list[str]]] = isolation.unprivileged) -> list[Record]:
         """Runs a program in a new directory, which the argument DIR stands for. Adds `tools` to its PATH."""
         self.directory.mkdir(parents=True, exist_ok=True)
-        with tempfile.TemporaryDirectory(dir=self.directory) as folder:
+        with tempfile.TemporaryDirectory(dir=self.directory) as folder, isolate() as prefix:
             words = [folder if word == "DIR" else str(word) for word in command]
             path = ":".join(str(one) for one in (tools, os.environ["PATH"], "/usr/sbin") if one)
-            prefix = [] if isolates_itself else ISOLATED
             try:
                 done = subprocess.run([*prefix, *words], cwd=folder, env={"PATH": path, "HOME": folder}, text=True,
                                       stdout=subprocess.PIPE, timeout=SECONDS_MAX, check=False)
@@ -97,11 +93,24 @@ def allocator(setup: Setup) -> list[Record]:
 def launches(setup: Setup) -> list[Record]:
     script = [sys.executable, "-B", Path(__file__).with_name("launches.py")]
     sizes = (2, 3, 1) if setup.quick else (9, 100, 10)
-    nomad, ours = [], []
-    for _ in range(1 if setup.quick else HEADLINE_RUNS):
-        nomad += setup.run(*script, "nomad", programs.nomad(), *sizes)
-        ours += setup.run(*script, "cluster", programs.path_of(setup.build, "cluster_program"), *sizes)
-    return [median_figures(nomad) | {"version": programs.NOMAD_VERSION}, median_figures(ours)]
+    program, records = programs.path_of(setup.build, "cluster_program"), []
+    for isolate, mark in ((isolation.root_with_cgroups, {"root": True}), (isolation.unprivileged, {})):
+        nomad, ours = [], []
+        for _ in range(1 if setup.quick else HEADLINE_RUNS):
+            nomad += setup.run(*script, "nomad", programs.nomad(), *sizes, isolate=isolate)
+            ours += setup.run(*script, "cluster", program, *sizes, isolate=isolate)
+        records += [median_figures(nomad) | mark | {"version": programs.NOMAD_VERSION}, median_figures(ours) | mark]
+    return records
+
+
+def containers(setup: Setup) -> list[Record]:
+    return setup.run(sys.executable, "-B", programs.ROOT / "bench/container_start_bench.py",
+                     "--program", programs.path_of(setup.build, "cluster_program"), "--runs", 1 if setup.quick else 15,
+                     isolate=isolation.by_itself)
+
+
+def dns(setup: Setup) -> list[Record]:
+    return setup.run(programs.path_of(setup.build, "dns_bench"), "--queries", 100 if setup.quick else 20_000)
 
 
 def mixed(setup: Setup) -> list[Record]:
@@ -109,21 +118,17 @@ def mixed(setup: Setup) -> list[Record]:
     return mixed_load.measure(programs.path_of(setup.build, "cluster_program"), programs.nginx(), setup.quick)
 
 
-def beside_baseline(setup: Setup, *options: object) -> list[Record]:
-    assert setup.baseline is not None
-    options = ("--dir", "DIR", *options)
-    current, old = (setup.run(programs.path_of(build, "service_bench"), *options)
-                    for build in (setup.build, setup.baseline))
-    return [*current, *(record | {"baseline": True, "version": programs.BASELINE} for record in old)]
+def service_bench(setup: Setup, *options: object) -> list[Record]:
+    return setup.run(programs.path_of(setup.build, "service_bench"), "--dir", "DIR", *options)
 
 
 def arrays(setup: Setup) -> list[Record]:
     agents, tasks = (10, 1000) if setup.quick else (1000, 1_000_000)
-    return beside_baseline(setup, "--tasks", 0, "--agents", agents, "--array", tasks)
+    return service_bench(setup, "--tasks", 0, "--agents", agents, "--array", tasks)
 
 
 def failover(setup: Setup) -> list[Record]:
-    return beside_baseline(setup, "--array", 0, "--tasks", 1000 if setup.quick else 1_000_000)
+    return service_bench(setup, "--array", 0, "--tasks", 1000 if setup.quick else 1_000_000)
 
 
 def shape_bench(setup: Setup, *arguments: object) -> list[Record]:
@@ -158,10 +163,8 @@ def backups(setup: Setup) -> list[Record]:
 
 
 def migration(setup: Setup) -> list[Record]:
-    if os.geteuid() != 0:
-        raise Failure("the delayed link needs root")
-    return setup.run(sys.executable, "-B", programs.ROOT / "bench/migration_bench.py", "--link", setup.build,
-                     16 if setup.quick else 1024, isolates_itself=True)
+    return setup.run(sys.executable, "-B", programs.ROOT / "bench/migration_bench.py", setup.build,
+                     16 if setup.quick else 1024, isolate=isolation.by_itself)
 
 
 @dataclasses.dataclass
@@ -178,7 +181,8 @@ PARTS = {"log": Part("log_bench", log), "propose": Part("log_bench", propose, ("
          "arrays": Part("service_bench", arrays), "failover": Part("service_bench", failover),
          "growth": Part("shape_bench", growth), "shape": Part("shape_bench", shape),
          "kubernetes": Part("shape_bench", kubernetes), "backups": Part("cluster_program", backups),
-         "migration": Part("cluster_program", migration),
+         "migration": Part("cluster_program", migration), "containers": Part("cluster_program", containers),
+         "dns": Part("dns_bench", dns),
          "mixed": Part("cluster_program", mixed, needs_release=False)}
 
 

@@ -29,6 +29,7 @@ class Section:
     headline: Pair | None = None
     details: str = ""
     is_single_run: bool = False
+    introduction: str = ""  # A part with one appears on the page only once it has results.
 
     @property
     def text(self) -> str:
@@ -125,24 +126,39 @@ def allocator(records: list[Record]) -> Section:
     others = [("add 10,000 agents (ms)", large["add_ms"], large["mesos_add_ms"]),
               (f"a cycle with {filters['filters']:,} filters (ms)", filters["all_agents_ms"], filters["mesos_ms"]),
               (f"a cycle with {quotas['roles']:,} quotas (ms)", quotas["cycle_ms"], quotas["mesos_cycle_ms"])]
-    return Section("Mesos, recorded", cycles, others, details=table(["", "measured"], [
-        [f"decline {filters['filters']:,} offers (ms)", filters["decline_all_ms"]],
-        ["its limit: as many insertions into a hash map (ms)", filters["hash_map_ms"]],
-        ["a cycle after 100 of 10,000 agents changed, with quotas (ms)",
-         find(records, "allocator_changes", quotas=1)["cycle_ms"]],
-        ["claims per second, with quotas", find(records, "allocator_claims", quotas=1)["claims_per_s"]],
-        ["memory for 100,000 agents and 5,000 frameworks (MiB)", find(records, "allocator_memory")["memory_mb"]]]))
+    return Section("Mesos, recorded", cycles, others)
+
+
+def launch_pairs(records: list[Record], root: bool | None) -> list[Pair]:
+    both = [find(records, name, root=root) for name in ("cluster", "nomad")]
+    tasks = f"{both[0]['instances']} tasks"
+    times = [pair("launch one task (ms)", both, "one_ms"), pair(f"launch {tasks} (ms)", both, "many_ms")]
+    return times + [pair(f"idle {what} with {label} ({unit})", [one[state] for one in both], key)
+                    for what, unit, key in (("memory", "MiB", "memory_mib"), ("CPU", "% of a core", "cpu_percent"))
+                    for state, label in (("empty", "no tasks"), ("loaded", tasks))]
 
 
 def launches(records: list[Record]) -> Section:
-    both = [find(records, "cluster"), find(records, "nomad")]
-    tasks = f"{both[0]['instances']} tasks"
-    times = [pair("launch one task (ms)", both, "one_ms"), pair(f"launch {tasks} (ms)", both, "many_ms")]
-    idle = [pair(f"idle {what} with {label} ({unit})", [one[state] for one in both], key)
-            for what, unit, key in (("memory", "MiB", "memory_mib"), ("CPU", "% of a core", "cpu_percent"))
-            for state, label in (("empty", "no tasks"), ("loaded", tasks))]
-    return Section(f"Nomad {both[1]['version']}", times + idle[:2], idle[2:], times[1],
-                   is_single_run=both[0].get("repeats", 1) == 1)
+    nomad = find(records, "nomad", root=None)
+    peer, pairs, details = f"Nomad {nomad['version']}", launch_pairs(records, None), "Both ran without root and cgroups."
+    if any(one.get("root") for one in records):
+        details = f"Both ran as root with cgroups, as Nomad usually does. Without either:\n\n{comparison(peer, pairs)}"
+        pairs = launch_pairs(records, True)
+    return Section(peer, pairs[:4], pairs[4:], pairs[1], details, is_single_run=nomad.get("repeats", 1) == 1)
+
+
+def containers(records: list[Record]) -> Section:
+    starts = [(f"{one['user']}, {one['network']} network (ms)", one["ms"], one["podman_ms"]) for one in records]
+    return Section("podman", [], starts, introduction=(
+        "## Container starts\n\n`cluster run` and `podman run --rm` run `true` in a cached image, in turns. "
+        "The median of 15 runs counts."))
+
+
+def dns(records: list[Record]) -> Section:
+    run = find(records, "dns")
+    times = [(f"{name} latency (µs)", run[f"dns_{name}_us"], run[f"echo_{name}_us"]) for name in ("median", "p99")]
+    return Section("UDP echo", [], times, introduction=(
+        f"## DNS\n\nA task's resolver answers for random names among {run['services']:,} services."))
 
 
 def mixed(records: list[Record]) -> Section:
@@ -155,26 +171,20 @@ def mixed(records: list[Record]) -> Section:
         ["p99 relative to running alone", *(run["p99_ms"] / runs[0]["p99_ms"] for run in runs)]]))
 
 
-def with_baseline(records: list[Record], bench: str) -> list[Record]:
-    return [find(records, bench, baseline=None), find(records, bench, baseline=True)]
-
-
 def arrays(records: list[Record]) -> Section:
-    both = with_baseline(records, "array")
-    if not all(one["same_leader"] for one in both):
+    run = find(records, "array")
+    if not run["same_leader"]:
         raise Failure("the leader changed during the array; repeat this part on an idle machine")
-    rate = pair(f"tasks per second in an array of {both[0]['tasks']:,}, simulated agents", both, "per_s")
-    cpu = pair("leader CPU time per task (µs)", both, "leader_cpu_us")
-    return Section(f"commit {both[1]['version']}", [rate, cpu], [pair("leader memory (MiB)", both, "leader_mb")])
+    rate = pair(f"tasks per second in an array of {run['tasks']:,}", [run, run["target"]], "per_s")
+    return Section("target", [], [rate], is_single_run=True)
 
 
 def failover(records: list[Record]) -> Section:
-    both = with_baseline(records, "service_failover")
-    back = pair(f"failover until {both[0]['agents']:,} simulated agents with {both[0]['tasks']:,} tasks are back (s)",
-                both, "agents_back_s")
-    memory = pair("leader memory (MiB)", with_baseline(records, "service_memory"), "leader_mb")
-    commit = pair("failover until the next commit (s)", both, "seconds")
-    return Section(f"commit {both[1]['version']}", [commit, back], [memory])
+    run, memory = find(records, "service_failover"), find(records, "service_memory")
+    pairs = [pair("failover until the next commit (s)", [run, run["target"]], "seconds"),
+             pair("leader memory (MiB)", [memory, memory["target"]], "leader_mb")]
+    return Section("target", [], pairs, is_single_run=True, details=(
+        f"All {run['agents']:,} agents with their {run['tasks']:,} tasks were back after {number(run['agents_back_s'])} s."))
 
 
 def growth(records: list[Record]) -> Section:
@@ -233,7 +243,9 @@ def kubernetes(records: list[Record]) -> Section:
 def backups(records: list[Record]) -> Section:
     return Section("", [], [], details=table(["", "changed (MiB)", "sent (MiB)", "sent (% of the volume)"], [
         [f"{one['megabytes']:,} MiB, pages of {one['page_kib']} KiB", one["changed_bytes"] / 2**20,
-         one["sent_bytes"] / 2**20, 100 * one["sent_bytes"] / (one["megabytes"] << 20)] for one in records]))
+         one["sent_bytes"] / 2**20, 100 * one["sent_bytes"] / (one["megabytes"] << 20)] for one in records]),
+        introduction="## Incremental backups\n\nAfter the first backup of a file of random bytes, 1 % of its pages change. "
+                     "The next backup sends each changed block of 8 KiB, and a hash of every block.")
 
 
 def migration(records: list[Record]) -> Section:
@@ -241,12 +253,15 @@ def migration(records: list[Record]) -> Section:
     copy = (f"copy {link['megabytes']:,} MiB (MiB/s)", link["copy_mib_s"], link["download_mib_s"])
     one, ten = (statistics.median(link[f"pauses_of_{volumes}_s"]) for volumes in ("one_volume", "ten_volumes"))
     return Section("download by curl", [copy], [], details=table(
-        ["", "ten volumes", "one volume", "ratio"], [["pause of the service (s)", ten, one, ten / one]]))
+        ["", "ten volumes", "one volume", "ratio"], [["pause of the service (s)", ten, one, ten / one]]),
+        introduction="## Migration\n\nThe client is 80 ms from both clusters. `migrate --until copy` crosses the link twice "
+                     "with mTLS, and syncs; the download crosses it once. TCP's send buffer limits both. A pause is the "
+                     "median of three, with almost empty volumes.")
 
 
 SECTIONS = {section.__name__: section
             for section in (log, propose, state, copy, keys, allocator, launches, arrays, failover, growth, shape,
-                            kubernetes, backups, migration, mixed)}
+                            kubernetes, backups, migration, mixed, containers, dns)}
 
 
 def replace_region(text: str, name: str, content: str) -> str:
@@ -272,9 +287,11 @@ def render(root: Path) -> dict[Path, str]:
         caveat = " (a single run)" if section.is_single_run else ""
         plots = {f"../images/bench-{name}.svg": chart(section.peer, section.plotted)} if section.plotted else {}
         files |= {page.parent / image: text for image, text in plots.items()}
-        files[page] = replace_region(files[page], name, "\n\n".join([
-            *(f"![The first rows of the table as bars]({image})" for image in plots), section.text,
-            f"`tools/bench --only {name}` took {result['seconds']} s{caveat} on {result['date']}: {result['machine']}."]))
+        # A note that was added to a file of results ends with the next measurement.
+        blocks = [section.introduction, *(f"![The first rows of the table as bars]({image})" for image in plots),
+                  section.text, result.get("note", ""),
+                  f"`tools/bench --only {name}` took {result['seconds']} s{caveat} on {result['date']}: {result['machine']}."]
+        files[page] = replace_region(files[page], name, "\n\n".join(filter(None, blocks)))
         if section.headline:
             label, ours, theirs = section.headline
             what, peer = (text.format(label=label, peer=section.peer) for text in HEADLINES[name])

@@ -3,14 +3,12 @@ import os
 import subprocess
 import tempfile
 import zlib
-from collections.abc import Callable
 from pathlib import Path
 
 from installation import Cache
 from records import Failure
 
 ROOT = Path(__file__).resolve().parents[2]
-BASELINE = "29d5c231"
 KUBERNETES_VERSION = "1.34.3"
 NOMAD_VERSION = "1.11.3"
 
@@ -20,10 +18,10 @@ def path_of(build: Path, target: str) -> Path:
     return build / places.get(target, f"bench/{target}")
 
 
-def provide(given: Path | None, targets: list[str], any_build: bool, make: Callable[[list[str]], Path]) -> Path:
-    """Returns a build directory that has the targets: the given one, or else that of `make`."""
+def provide(given: Path | None, targets: list[str], any_build: bool) -> Path:
+    """Returns a build directory that has the targets: the given one, or else build/bench."""
     if given is None:
-        return make(targets)
+        return build_tree(targets)
     if missing := [target for target in targets if not path_of(given, target).exists()]:
         raise Failure(f"programs are missing; run: ninja -C {given} {' '.join(missing)}")
     if not any_build and "CMAKE_BUILD_TYPE:STRING=Release\n" not in (given / "CMakeCache.txt").read_text(encoding="utf-8"):
@@ -31,23 +29,14 @@ def provide(given: Path | None, targets: list[str], any_build: bool, make: Calla
     return given.resolve()
 
 
-def build_tree(targets: list[str], source: Path = ROOT) -> Path:
-    build = source / "build/bench"
+def build_tree(targets: list[str]) -> Path:
+    build = ROOT / "build/bench"
     omitted = [f"-DCLUSTER_{name}=OFF" for name in ("ADAPTERS", "EXAMPLES", "TESTS", "WERROR")]
     subprocess.run(["cmake", "--preset", "release", "-B", str(build), "-DCLUSTER_UNITY=ON", "-DCLUSTER_PRECOMPILE=ON",
-                    "-DCLUSTER_BINDINGS=ON", *omitted], cwd=source, check=True)
+                    "-DCLUSTER_BINDINGS=ON", *omitted], cwd=ROOT, check=True)
     jobs = os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or str(len(os.sched_getaffinity(0)))
     subprocess.run(["ninja", "-C", str(build), "-j", jobs, *targets], check=True)
     return build
-
-
-def build_baseline(targets: list[str]) -> Path:
-    source = ROOT / f"build/bench-{BASELINE}"
-    source.mkdir(parents=True, exist_ok=True)
-    # The files get the time of the commit, so unpacking them again rebuilds nothing.
-    archive = subprocess.check_output(["git", "archive", BASELINE], cwd=ROOT)
-    subprocess.run(["tar", "-x"], input=archive, cwd=source, check=True)
-    return build_tree(targets, source)
 
 
 def peers(build: Path) -> Path:
