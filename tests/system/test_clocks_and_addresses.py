@@ -4,6 +4,7 @@ import os
 import shutil
 import subprocess
 import tempfile
+import time
 import unittest
 from pathlib import Path
 
@@ -91,10 +92,13 @@ class Machines(unittest.TestCase):
         tokens = self.set_up(1, "create")
         local, backups = ("--dir", self.base / "1"), self.base / "backups"
         backups.mkdir()
-        self.call("backup-schedule", "set", "--wait", backups, "--schedule", "@hourly", *local)
+        in_half_a_day = f"0 {(time.gmtime().tm_hour + 12) % 24} * * *"
+        self.call("backup-schedule", "set", "--wait", backups, "--schedule", in_half_a_day, *local)
         self.assertIn("Clocks differ", self.call("doctor", *local, check=False))
 
         self.set_clock(1, 0)
+        # This wakes the controllers, so the backup usually starts before the master has a valid certificate.
+        self.call("join-tokens", "create", "agent", *local)
 
         until(lambda: self.log(1).count("wrote a backup") == 2, 30, "the schedule continues from the present")
         self.call("login", tokens["user"])

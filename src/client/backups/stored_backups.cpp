@@ -71,6 +71,12 @@ Result<void> store_master_backup(const Call& call, const backups::Store& store,
   return {};
 }
 
+// The master may discard entries meanwhile, and the previous backup may be of the same second.
+// After its clock was set, the master cannot reach itself until it has renewed its certificate.
+bool is_transient_backup_error(Errc code) {
+  return code == Errc::truncated || code == Errc::already_exists || code == Errc::unreachable;
+}
+
 }  // namespace
 
 Op<BackupSchedule> write_scheduled_backup(Call call, ScheduledBackup backup) {
@@ -81,10 +87,9 @@ Op<BackupSchedule> write_scheduled_backup(Call call, ScheduledBackup backup) {
     return store_master_backup(call, store, backup);
   };
   auto done = co_await call.blocking(work);
-  // The master may discard entries meanwhile, and the previous backup may be of the same second.
   for (int attempt = 1; !done && attempt < attempts_max; ++attempt) {
-    if (done.error().code != Errc::truncated && done.error().code != Errc::already_exists) break;
-    done = co_await call.sleep(std::chrono::seconds(1));
+    if (!is_transient_backup_error(done.error().code)) break;
+    done = co_await call.sleep(std::chrono::seconds(attempt));
     if (done) done = co_await call.blocking(work);
   }
   if (!done) co_return call.ended().value_or(done.error());
