@@ -45,8 +45,8 @@ class AgentProxy(socketserver.BaseRequestHandler):
 
 
 class MasterTrustTest(unittest.TestCase):
-    def start(self, masters):
-        self.cluster = Cluster("--masters", masters, "--agents", "1")
+    def start(self, masters, *options):
+        self.cluster = Cluster("--masters", masters, "--agents", "1", *options)
         self.addCleanup(self.cluster.remove)
         return self.cluster
 
@@ -127,19 +127,28 @@ class MasterTrustTest(unittest.TestCase):
         until(lambda: not any(stream.is_alive() for stream in streams), 10, "the streams end")
 
     def test_agents_never_receive_the_masters_own_token(self):
-        cluster = self.start("1")
+        cluster = self.start("1", "--agent-timeout", "10m")
         proxy = socketserver.ThreadingTCPServer(("127.0.0.1", 0), AgentProxy)
         proxy.daemon_threads, proxy.cluster, proxy.received = True, cluster, b""
         threading.Thread(target=proxy.serve_forever).start()
         self.addCleanup(proxy.server_close)
         self.addCleanup(proxy.shutdown)
         cluster.kill("agent-1")
-        self.own(cluster.start("agent-1", "--advertise", f"127.0.0.1:{proxy.server_address[1]}"))
+        agent = self.own(cluster.start("agent-1", "--advertise", f"127.0.0.1:{proxy.server_address[1]}"))
         cluster("run", "--", "mkdir", "a-folder", check=True)
         [task] = cluster.json("tasks")
+        # The relay would bypass a slow proxy. An agent that finds no master cannot use it.
+        agent.kill()
+        agent.wait()
+        closed = self.enterContext(socket.socket())
+        closed.bind(("127.0.0.1", 0))
+        arguments = cluster.daemons()["agent-1"]["arguments"]
+        arguments[arguments.index("--masters") + 1] = f"127.0.0.1:{closed.getsockname()[1]}"
+        self.own(subprocess.Popen([PROGRAM, *arguments], stderr=subprocess.DEVNULL))
         browser = Browser(address_of(cluster))
 
-        browser.get(f"tasks/{task['framework']}/{task['id']}/files?path=a-folder")
+        path = f"/cluster/v1/tasks/{task['framework']}/{task['id']}/files?path=a-folder"
+        until(lambda: browser.request("GET", path).status == 200, 30, "the agent answers")
 
         self.assertIn(b"a-folder", proxy.received)
         self.assertNotRegex(proxy.received, rb"own(-\d+){4}")
