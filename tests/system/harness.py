@@ -3,6 +3,7 @@ always removed.
 
 Nothing here waits for a fixed time: `until` polls a condition and fails at its deadline.
 """
+import atexit
 import contextlib
 import fcntl
 import functools
@@ -29,6 +30,12 @@ PROGRAM = os.environ.get("CLUSTER_PROGRAM", "")
 SLOWNESS = float(os.environ.get("CLUSTER_TEST_SLOWNESS", "1"))
 # False: the program was built without the APIs of other systems.
 HAS_ADAPTERS = os.environ.get("CLUSTER_HAS_ADAPTERS", "1") != "0"
+# Any test's `cluster master` or `cluster agent` takes its default HTTP port whenever that is free, also if it is claimed.
+# A `Cluster` therefore avoids these ports, unless the test has its own network.
+HAS_OWN_NETWORK = "--net" in os.environ.get("CLUSTER_TEST_NAMESPACES", "")
+CONTESTED_PORTS = set() if HAS_OWN_NETWORK else {"5050", "5051"}
+LASTING_CLAIMS = contextlib.ExitStack()
+atexit.register(LASTING_CLAIMS.close)
 
 
 def until(condition, seconds, what):
@@ -128,15 +135,39 @@ def free_ports(count):
     return ports
 
 
+def claim_against_up(port, claims):
+    """Keeps `cluster up` from the port until `claims` is closed, unless another process has claimed it (see
+    apps/cluster/local/local_addresses.cpp)."""
+    claim = claims.enter_context(socket.socket(socket.AF_UNIX))
+    with contextlib.suppress(OSError):
+        claim.bind(f"\0cluster up {port}".ljust(108, "\0"))
+
+
+def claim_contested_ports():
+    for port in CONTESTED_PORTS:
+        claim_against_up(port, LASTING_CLAIMS)
+
+
+def ports_of(daemon):
+    arguments = daemon["arguments"]
+    http = [value for option, value in zip(arguments, arguments[1:]) if option == "--http"]
+    return {endpoint.rpartition(":")[2] for endpoint in (daemon["endpoint"], *http)}
+
+
 class Cluster:
     """A local cluster in its own directory."""
 
     def __init__(self, *up_arguments):
-        self.base = tempfile.mkdtemp(prefix="cluster-system-")
-        self.directory = self.base + "/c"
         self.up_arguments = up_arguments
         self.port_claims = contextlib.ExitStack()
-        self.up()
+        while True:
+            self.base = tempfile.mkdtemp(prefix="cluster-system-")
+            self.directory = self.base + "/c"
+            claim_contested_ports()
+            self.up()
+            if not any(CONTESTED_PORTS & ports_of(daemon) for daemon in self.daemons().values()):
+                break
+            self.remove()  # Another process had the claim, and has just released it.
 
     def up(self):
         try:
@@ -167,15 +198,10 @@ class Cluster:
                                     stdout=log, stderr=log, start_new_session=True, **options)
 
     def kill(self, name):
-        """Kills a daemon. Its ports stay reserved for `start`, by the claims that `cluster up` respects (see
-        apps/cluster/local/local_addresses.cpp)."""
+        """Kills a daemon. Its ports stay reserved for `start`."""
         daemon = self.daemons()[name]
-        arguments = daemon["arguments"]
-        http = [value for option, value in zip(arguments, arguments[1:]) if option == "--http"]
-        for endpoint in (daemon["endpoint"], *http):
-            claim = self.port_claims.enter_context(socket.socket(socket.AF_UNIX))
-            with contextlib.suppress(OSError):  # It is claimed already.
-                claim.bind(f"\0cluster up {endpoint.rpartition(':')[2]}".ljust(108, "\0"))
+        for port in ports_of(daemon):
+            claim_against_up(port, self.port_claims)
         kill_all([daemon["pid"]])
 
     def leader(self, seconds=30):

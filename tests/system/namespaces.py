@@ -47,7 +47,7 @@ def run_in_namespaces(*kinds):
             if isinstance(value, type) and issubclass(value, unittest.TestCase):
                 value.__unittest_skip__, value.__unittest_skip_why__ = True, reason
         unittest.main(verbosity=2)
-    os.environ[INSIDE] = "1"
+    os.environ[INSIDE] = " ".join(("--mount", *kinds))
     os.execvp("unshare", ["unshare", "--mount", *kinds, "--propagation", "private", sys.executable,
                           *sys.argv])
 

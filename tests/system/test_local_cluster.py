@@ -12,7 +12,7 @@ import subprocess
 import tempfile
 import unittest
 
-from harness import PROGRAM, Cluster, alive, free_ports, kill_all, processes_of, program, until
+from harness import PROGRAM, Cluster, alive, claim_contested_ports, free_ports, kill_all, processes_of, program, until
 
 
 class LocalClusterTest(unittest.TestCase):
@@ -338,6 +338,7 @@ class KeptDirectoryTest(unittest.TestCase):
         self.assert_serves_http(wanted)
 
     def test_clusters_that_start_at_the_same_time_get_different_ports(self):
+        claim_contested_ports()
         arguments = ("--masters", "1", "--agents", "1", "--http-port", str(free_ports(1)[0]))
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
             clusters = list(pool.map(lambda name: self.up(name, *arguments)[0], "abcd"))
