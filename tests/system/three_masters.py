@@ -52,11 +52,12 @@ class ThreeMasters(unittest.TestCase):
         return user
 
     @classmethod
-    def start(cls, host, *words):
+    def start(cls, host, *words, has_agent=False):
+        words += () if has_agent else ("--no-agent",)
         log = cls.base / f"{host}.log"
         with log.open("a") as errors:
             node = subprocess.Popen([PROGRAM, *words, "--dir", cls.base / host, "--advertise", host, "--listen", host,
-                                     "--no-agent", "--timeout", f"{30 * SLOWNESS:.0f}s", "--foreground", "--json"],
+                                     "--timeout", f"{30 * SLOWNESS:.0f}s", "--foreground", "--json"],
                                     stdout=subprocess.PIPE, stderr=errors, env=cls.admin.environment)
         cls.addClassCleanup(node.communicate)
         cls.addClassCleanup(node.kill)
