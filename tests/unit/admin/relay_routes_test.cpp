@@ -39,6 +39,8 @@ struct RelayWorld {
   RelayWorld() {
     machine.transport().serve(*machine.transport().listen({"firewall", 1}),
                               runtime::Lane::agent_admin, &hole);
+    laptop.transport().serve(*laptop.transport().listen({"silent", 1}), runtime::Lane::relay,
+                             &hole);
     for (sim::Process* master : {&first, &second}) {
       const std::size_t i = hubs.size();
       hubs.push_back(std::make_unique<Hub>(
@@ -48,8 +50,10 @@ struct RelayWorld {
             if (i != leader) return hubs[i]->refuse(ticket, Redirect{masters[leader]});
             if (!machine.is_alive())
               return hubs[i]->refuse(ticket, Closed{{Errc::unreachable, "away"}});
-            agent.connections.attach(masters[i], ticket);
-          }));
+            agent.connections.attach(leader_address.value_or(masters[i]), ticket, masters[1 - i]);
+          },
+          HubLimits(),
+          [this, i] { return i == leader ? std::nullopt : std::optional(masters[leader]); }));
     }
   }
   ~RelayWorld() {
@@ -80,6 +84,7 @@ struct RelayWorld {
   sim::Process laptop{world, network, {.id = sim::ProcessId(4)}};
   const std::vector<Endpoint> masters{{"first", 1}, {"second", 1}};
   std::size_t leader = 1;
+  std::optional<Endpoint> leader_address;  // The agent dials this instead of the leader.
   int invitations = 0;
   BlackHole hole;
   CountingAgent agent{machine, "agent"};
@@ -125,6 +130,20 @@ TEST_CASE_METHOD(RelayWorld, "a relayed connection outlives its master", "[relay
   CHECK(agent.requests == 3);
   CHECK(agent.opened == 1);
   CHECK(agent.closed == 0);
+}
+
+TEST_CASE_METHOD(RelayWorld, "an agent that reaches only its home is relayed", "[relay]") {
+  const bool is_silent = GENERATE(false, true);
+  leader_address = Endpoint{is_silent ? "silent" : "nobody", 1};
+
+  CHECK(ask("nobody").value() < (is_silent ? 1100ms : 100ms));
+  run_for(60s);
+  CHECK(ask("nobody"));
+  CHECK(agent.opened == 1);
+
+  client.reset();
+  run_for(2s);
+  CHECK(agent.closed == 1);
 }
 
 TEST_CASE_METHOD(RelayWorld, "the agent hears when a relayed client is gone", "[relay]") {

@@ -66,6 +66,32 @@ TEST_CASE("no agent is lost while none answers, but frameworks hear of it in the
   CHECK(world.heard<wire::KillAgentTask>(world.connect(world.original)).size() == 1);
 }
 
+TEST_CASE("a move to another home rescinds no offer", "[master][home]") {
+  Fleet world;
+  const SessionId before = world.agent("b");
+  wire::RegisterAgentRequest request = world.description("b", "cpus:4;mem:1000");
+  request.is_moving = GENERATE(false, true);
+  world.advance(1s);
+
+  const SessionId after = world.connect(request, "");
+
+  CHECK(world.heard<wire::AgentRegistered>(after).size() == 1);
+  CHECK_FALSE(world.is_open(before));
+  CHECK(world.core->counters().offers_rescinded == (request.is_moving ? 0U : 1U));
+}
+
+TEST_CASE("an agent may have another address at its next home", "[master][home]") {
+  Fleet world;
+  world.copy.is_moving = true;
+  CHECK_FALSE(world.is_open(world.connect(world.copy, "10.0.1.1:9")));
+  CHECK_FALSE(world.is_open(world.connect(world.original, "10.0.1.1:9")));
+
+  world.original.is_moving = true;
+  const SessionId moved = world.connect(world.original, "10.0.1.1:9");
+
+  CHECK(world.heard<wire::AgentRegistered>(moved).size() == 1);
+}
+
 TEST_CASE("a kill does not wait for the end of a partition", "[master][partition]") {
   Fleet world;
   world.agent("b");

@@ -3,6 +3,7 @@
 #include <list>
 #include <thread>
 
+#include "api/pki/holder/channel.hpp"
 #include "api/pki/holder/folder.hpp"
 #include "api/pki/token.hpp"
 #include "cluster/certificates.hpp"
@@ -213,6 +214,36 @@ TEST_CASE("revocation ends the connections of users, agents and masters on every
   CHECK_FALSE(bob.open(impostor, Lane::admin));
   CHECK(alice.refresh(30s).error().code == Errc::permission);
   CHECK(site.login("alice").identity().id != alice.identity().id);
+}
+
+TEST_CASE("a follower forwards the renewals of agents, and nobody else can", "[pki][nodes]") {
+  Site site;
+  const Endpoint leader = site.create().options.listen;
+  const Endpoint follower = site.join(IdentityKind::master).options.listen;
+  const Machine& agent = site.join(IdentityKind::agent);
+  const pki::HolderState state = value_of(pki::Folder(agent.options.directory).load());
+  const auto ask_only = [](const Endpoint& master, const Tls& tls, const pki::Request& request) {
+    Runtime own = Runtime::threads({.security = tls});
+    const auto verify = [&](const pki::Greeting& greeting) {
+      return greeting.endpoint == master ? Result<void>() : Error{Errc::unreachable, "cut off"};
+    };
+    const auto choose = [&](const pki::Greeting&) { return request; };
+    return pki::Channel(own.host()).ask({{master}, verify, choose, own.host().now() + 30s});
+  };
+  const Tls of_agent{certificate_files(certificates_in(agent.folder()))};
+  pki::Request request = state.renewal();
+  CHECK_FALSE(ask_only(follower, of_agent, request));
+
+  request.wants_forwarding = true;
+  CHECK(becomes([&] {
+    const auto renewed = ask_only(follower, of_agent, request);
+    return renewed && renewed->identity.id == state.identity.id && !renewed->certificate.empty() &&
+           renewed->trust->signing_key.data.empty();
+  }));
+
+  request.verb = pki::Verb::forward;
+  request.certificate = state.certificate;
+  CHECK_FALSE(ask_only(leader, site.login("alice").tls(), request));
 }
 
 TEST_CASE("a rotation waits for masters, outlasts its leader, and absent holders catch up",
