@@ -21,6 +21,7 @@ agentlib::MasterConnection::Observers AgentLink::connection_observers() {
           .on_hold =
               [this](const Endpoint& master, const Error&) {
                 link_.on_hold(host_.now(), link_.link(), master);
+                observers_.on_home(master);
                 perform({});
               },
           .on_close =
@@ -47,6 +48,7 @@ void AgentLink::on_message(const Bytes& bytes) {
   if (const auto* registered = message->get_if<wire::AgentRegistered>()) {
     link_.on_registered(host_.now(), registered->ping_interval);
     connection_.on_registered();
+    observers_.on_home(connection_.home());
   } else if (const auto* redirect = message->get_if<wire::AgentRedirect>()) {
     link_.on_redirect(host_.now(), *redirect, effects);
   } else if (const auto* refused = message->get_if<wire::AgentRefused>()) {

@@ -19,13 +19,13 @@ class AgentLink {
     std::function<wire::RegisterAgentRequest()> describe;
     std::function<void(const wire::AgentMessage&)> on_message;
     std::function<void(bool is_registered)> on_registration;  // Called at each change.
+    std::function<void(const Endpoint&)> on_home;             // It may be the same as before.
   };
 
   AgentLink(runtime::Host&, const std::vector<Endpoint>& masters, Observers);
 
   void send(const wire::AgentMessage& message) { connection_.send(wire::encode(message)); }
   bool is_registered() const { return link_.is_registered(); }
-  const Endpoint& home() const { return connection_.home(); }
 
  private:
   agentlib::MasterConnection::Observers connection_observers();

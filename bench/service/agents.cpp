@@ -35,7 +35,11 @@ void SimulatedAgents::add(const AgentId& id, const Resources& total,
         AgentLink::Observers{
             .describe = [this, &added] { return describe(added); },
             .on_message = [this, &added](const wire::AgentMessage& one) { receive(added, one); },
-            .on_registration = [this](bool is_on) { is_on ? ++registered_ : --registered_; }});
+            .on_registration = [this](bool is_on) { is_on ? ++registered_ : --registered_; },
+            .on_home =
+                [&added](const Endpoint& home) {
+                  if (added.behaviour) added.behaviour->on_home(home);
+                }});
   });
 }
 
@@ -76,7 +80,6 @@ void SimulatedAgents::receive(Agent& agent, const wire::AgentMessage& message) {
 
 void SimulatedAgents::on(Agent& agent, const wire::AgentRegistered& message) {
   cluster_ = message.cluster;
-  if (agent.behaviour) agent.behaviour->on_registered(agent.link->home());
   ++registrations_;
   for (const auto& [id, task] : agent.tasks) {
     if (!task.is_known || is_terminal(task.state)) report(agent, id, task);

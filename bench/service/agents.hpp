@@ -26,7 +26,7 @@ class AgentBehaviour {
  public:
   virtual ~AgentBehaviour() = default;
   virtual void describe(wire::RegisterAgentRequest&) = 0;
-  virtual void on_registered(const Endpoint& home) = 0;
+  virtual void on_home(const Endpoint&) = 0;
   // Sees each message of the master first.
   virtual std::optional<wire::AgentMessage> respond(const wire::AgentMessage&) = 0;
   virtual void before_start(std::function<void()> start) = 0;

@@ -30,7 +30,7 @@ class Fleet::Machine final : public AgentBehaviour {
     is_watched_ = false;
   }
 
-  void on_registered(const Endpoint& home) override {
+  void on_home(const Endpoint& home) override {
     if (std::exchange(home_, home) != home && client_) client_->set_home(home);
   }
 
