@@ -29,6 +29,7 @@ class Homes(three_masters.ThreeMasters):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
+        cls.base.chmod(0o755)  # Tasks run as another user.
         token = cls.admin("join-tokens", "create", "agent").stdout.strip()
         cls.start(AGENT, "join", token, "--no-cgroups", "--network-range", "none", has_agent=True)
         cls.deploy("first")
