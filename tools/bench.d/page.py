@@ -9,6 +9,9 @@ from records import Failure, Record, find
 
 RESULTS = "bench/results"
 CALLERS = {1: "1 caller", 16: "16 callers", 256: "256 callers"}
+NAMED_COMMANDS = ("cluster status", "cluster task NAME", "cluster tasks", "cluster instances")
+# Each applies to the rows of the full cluster whose labels begin like this.
+SHAPE_TARGETS = {"leader CPU": 25, "load the data": 200, "lose ": 25, "failover": 3, "longest pause under churn": 50}
 # The README's readers know no other page: what was measured, and what it was compared with.
 HEADLINES = {
     "log": ("entries of 128 bytes per second that 256 concurrent writers append to a log with three replicas, synced to disk",
@@ -202,6 +205,13 @@ def shape_column(records: list[Record], agents: int) -> dict[str, float]:
     fill, churn, killed = steps["fill"], steps["churn"], steps["failover"]
     phases = {"under churn, with queries and the loss": ("churn", "deployment", "job", "metrics", "page", "loss"),
               "while filling": ("fill", "queue", "follow"), "in the failover": ("failover",)}
+    commands = {step: 1000 * one["median_s"] for step, one in steps.items() if step.startswith("cluster ")}
+    reading = {f"`{step}` (ms)": commands.pop(step) for step in NAMED_COMMANDS if step in commands}
+    if commands:
+        reading[f"the slowest of {len(commands)} other reading commands (ms)"] = max(commands.values())
+    homes = {} if "handshakes" not in killed else {
+        "TLS handshakes in the failover": killed["handshakes"],
+        "CPU of the busier follower under churn (% of a core)": 100 * churn["follower_cpu_s"] / churn["total_s"]}
     return {
         "running instances": fill["tasks"],
         "instances placed per CPU second of the leader": fill["tasks"] / fill["leader_cpu_s"],
@@ -210,9 +220,10 @@ def shape_column(records: list[Record], agents: int) -> dict[str, float]:
         **{f"{label} (ms)": 1000 * steps[step]["median_s"] for step, label in (
             ("deployment", "deploy 5 instances, until healthy"), ("job", "run a job of one task"),
             ("metrics", "scrape the metrics"), ("page", "load the data of the UI's first page"))},
-        **{f"`{step}` (ms)": 1000 * one["median_s"] for step, one in steps.items() if step.startswith("cluster ")},
+        **reading,
         "lose 2% of the agents, until their instances are replaced (s)": steps["loss"]["total_s"],
         "failover, until discovery is current on all agents (s)": killed["total_s"],
+        **homes,
         "discovery data for each agent, at its start (KiB)": steps["follow"]["discovery_bytes_per_agent"] / 1024,
         "discovery data for each agent, after the failover (KiB)": killed["discovery_bytes_per_agent"] / 1024,
         **{f"longest pause {phase} ({unit})": max(steps[name][key] for name in names)
@@ -225,8 +236,10 @@ def shape(records: list[Record]) -> Section:
             raise Failure(f"the leader changed in the step {one['step']} with {one['agents']} agents")
     sizes = sorted({one["agents"] for one in records})
     columns = [shape_column(records, agents) for agents in sizes]
-    return Section("", [], [], details=table(["", *(f"{agents:,} agents" for agents in sizes)],
-                                             [[label, *(one[label] for one in columns)] for label in columns[0]]))
+    return Section("", [], [], details=table(["", *(f"{agents:,} agents" for agents in sizes), "target"], [
+        [label, *(one[label] for one in columns),
+         next((str(target) for start, target in SHAPE_TARGETS.items() if label.startswith(start)), "")]
+        for label in columns[0]]))
 
 
 def kubernetes(records: list[Record]) -> Section:
