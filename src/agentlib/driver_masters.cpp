@@ -55,6 +55,9 @@ void AgentDriver::on_registered() {
 
 void AgentDriver::on_hold(const Endpoint& home, const Error& why) {
   feed([&](const Timestamp& at, Effects&) { link_ = core_.on_link_hold(at, link_, home, why); });
+  // Discovery follows at once, because the registration may have to wait for an election.
+  if (connection_.is_moving() && std::exchange(home_, home) != home && observers_.on_home)
+    observers_.on_home(home);
 }
 
 void AgentDriver::on_close(const Error& why) {

@@ -18,6 +18,11 @@ void close_connection(HomeChoice::Connection& connection, ChoiceEffects& effects
   connection = {};
 }
 
+// A configured address may have passed to another cluster, whose terms mean nothing here.
+bool can_stand_by(const wire::HomeStatus& status, const wire::HomeStatus& home) {
+  return status.cluster == home.cluster && status.master != home.master;
+}
+
 // A standby with a higher rank is more useful.
 int standby_rank(const wire::HomeStatus& status) {
   if (!status.master) return 0;
@@ -109,7 +114,7 @@ void HomeChoice::on_message(Time now, SessionId session, Bytes bytes, ChoiceEffe
     return;
   }
   if (!before.master) {
-    if (standby_.status.master == home_.status.master) close_connection(standby_, effects);
+    if (!can_stand_by(standby_.status, home_.status)) close_connection(standby_, effects);
     searches_ = 0;
     search_within(now, silence_max_ / 2);
   }
@@ -148,7 +153,7 @@ void HomeChoice::on_home_notice(Time now, const wire::HomeNotice& notice, Choice
 
 void HomeChoice::consider_candidate(Time now, ChoiceEffects& effects) {
   const wire::HomeStatus& status = candidate_.status;
-  const bool is_other = status.master != home_.status.master;
+  const bool is_other = can_stand_by(status, home_.status);
   if (is_other && standby_rank(status) > standby_rank(standby_.status)) {
     std::swap(standby_, candidate_);
     searches_ = 0;

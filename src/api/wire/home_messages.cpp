@@ -44,6 +44,7 @@ Bytes encode(const HomeNotice& notice) {
   out.number(status.term);
   out.number(static_cast<std::uint64_t>(status.silence_max.count()));
   out.byte(status.is_full ? 1 : 0);
+  out.fixed(status.cluster.value());
   return Bytes(out.take());
 }
 
@@ -61,6 +62,7 @@ Result<HomeNotice> decode_home_notice(ByteView bytes) {
   status.term = in.number();
   status.silence_max = Duration(static_cast<Duration::rep>(in.number()));
   status.is_full = in.flag();
+  status.cluster = ClusterUid(in.fixed());
   if (!in.is_sound() || !status.master || port > std::numeric_limits<std::uint16_t>::max() ||
       status.silence_max < announced_silence_min || status.silence_max > announced_silence_max)
     return Error{Errc::protocol, "a notice of a home master is malformed"};

@@ -22,6 +22,7 @@ struct HomeStatus {
   std::uint64_t term = 0;  // 0: no leader serves the sender's agents at present.
   Duration silence_max{};  // A home that is silent for so long has failed.
   bool is_full = false;    // Agents should come only if their home fails.
+  ClusterUid cluster{};    // That of the sender's log.
 
   bool is_ready() const { return term != 0; }
   bool leads() const { return master == leader; }

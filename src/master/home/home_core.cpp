@@ -192,7 +192,8 @@ wire::HomeStatus HomeCore::status() const {
           .leader_endpoint = is_ready ? uplink_.endpoint : view_.leader_endpoint,
           .term = is_ready ? uplink_.term : view_.own_term,
           .silence_max = options_.silence_max(),
-          .is_full = view_.own_term != 0 || agents() > uplink_.share};
+          .is_full = view_.own_term != 0 || agents() > uplink_.share,
+          .cluster = options_.cluster};
 }
 
 void HomeCore::notify(Time now, SessionId id, NoticeKind kind, HomeEffects& effects) {

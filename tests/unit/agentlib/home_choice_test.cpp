@@ -28,8 +28,8 @@ struct Settled {
   }
   const ChoiceEffects& hear(std::uint64_t master, std::uint64_t term, Notice kind = {}) {
     effects = {};
-    const wire::HomeStatus status{NodeId(master), NodeId(leader), address(leader),
-                                  term,           2500ms,         master == leader};
+    const wire::HomeStatus status{
+        NodeId(master), NodeId(leader), address(leader), term, 2500ms, master == leader, uid};
     const wire::HomeNotice notice{kind, wire::HomeChannel(9), status};
     choice.on_message(now, SessionId(master), wire::encode(notice), effects);
     return effects;
@@ -55,6 +55,7 @@ struct Settled {
   Time now{1h};
   Time resumed_at = Time::min();
   std::uint16_t leader = 1;
+  ClusterUid uid{5};
   HomeChoice choice{{address(1), address(2), address(3)}, 1};
   ChoiceEffects effects;
 };
@@ -139,6 +140,16 @@ TEST_CASE_METHOD(Settled, "an agent leaves two masters that are cut off", "[home
   pass(700ms);
 
   CHECK(home() == 1);
+}
+
+TEST_CASE_METHOD(Settled, "a master of another cluster is no standby", "[home]") {
+  choice.on_close(now, SessionId(3), {Errc::closed, ""}, effects);
+  choice.on_candidate_dialed(now, SessionId(3), address(3));
+  uid = ClusterUid(6);
+
+  CHECK(hear(3, 99).closes == std::vector{SessionId(3)});
+  pass(1s);
+  CHECK(home() == 2);
 }
 
 TEST_CASE_METHOD(Settled, "a dismissal is a redirect to the leader", "[home]") {
