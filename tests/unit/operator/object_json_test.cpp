@@ -241,7 +241,8 @@ TEST_CASE("a service has its numbers, versions, decisions and its deployment", "
       "versions": [{"version": 1, "job": "web.1", "deployed": "1970-01-01T01:00:00.000Z",
                     "by": "alice", "settings": {}},
                    {"version": 2, "job": "web.2", "deployed": null, "by": "", "settings": {}}],
-      "decisions": [{"at": "1970-01-01T01:00:00.000Z", "from": 2, "to": 3, "why": "load"}]})");
+      "decisions": [{"at": "1970-01-01T01:00:00.000Z", "from": 2, "to": 3, "why": "load",
+                     "cause": "other"}]})");
   const Json stored = json_of(DocumentRecord{
       .name = document_of_service("web"), .value = Bytes(to_json(service)), .revision = 4});
   check_has(stored, R"({"name": "service/web", "revision": 4, "value": {"name": "web"},
