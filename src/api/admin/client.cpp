@@ -17,6 +17,8 @@ namespace {
 using runtime::SessionId;
 
 constexpr Duration retry_pause = std::chrono::milliseconds(100);
+// An agent that loses its home names the next one in this time, which saves its polls a search.
+constexpr Duration home_switch_max = std::chrono::milliseconds(500);
 
 // Returns the text of an error whose outcome is reported with that of the whole request.
 std::string problem_of(const Error& error) { return Error{error.code, error.context}.message(); }
@@ -254,6 +256,9 @@ class Client::Impl final : public runtime::SessionHandler {
     if (gate_) return *gate_;
     const bool is_for_leader = !request.body.is<wire::GetStatus>();
     if (is_for_leader && finder_.leader()) return *finder_.leader();
+    // Any master tells its status, so an open connection to the home saves a handshake.
+    if (!is_for_leader && home_ && links_.contains({{}, *home_}) && may_respond(*home_))
+      return *home_;
     return finder_.next_candidate([this](const Endpoint& master) { return may_respond(master); });
   }
 
@@ -327,7 +332,11 @@ class Client::Impl final : public runtime::SessionHandler {
       if (request.only) {
         failed.push_back(id);
       } else {
-        retry(request, finder_.on_failure(request.at));
+        const Duration pause = finder_.on_failure(request.at);
+        const bool awaits_home =
+            request.is_at_home && request.is_sent && finder_.candidates().size() > 1;
+        if (awaits_home) request.pauses = 0;
+        retry(request, awaits_home ? home_switch_max : pause);
       }
     }
     for (auto id : failed) {

@@ -327,8 +327,9 @@ TEST_CASE("polls go to the home, and to the leader only while the home refuses",
   World world;
   FakeMaster leader(world.host, [](const auto&) { return wire::Done{}; });
   int asked = 0;
-  FakeMaster home(world.host, [&](const auto&) -> wire::AdminBody {
-    if (++asked == 2) return wire::Failure{Error{Errc::no_leader, "stale"}};
+  FakeMaster home(world.host, [&](const wire::AdminBody& body) -> wire::AdminBody {
+    if (!body.is<wire::GetStatus>() && ++asked == 2)
+      return wire::Failure{Error{Errc::no_leader, "stale"}};
     return wire::InstanceRows{};
   });
   admin::Client client(world.host, {leader.endpoint});
@@ -343,6 +344,8 @@ TEST_CASE("polls go to the home, and to the leader only while the home refuses",
   CHECK(is_from_home(wire::GetInstances{}));
   client.set_home(deserted(world.host));
   CHECK_FALSE(is_from_home(wire::GetInstances{}));
+  client.set_home(home.endpoint);
+  CHECK(is_from_home(wire::GetStatus{}));
 }
 
 TEST_CASE("an open poll moves to a new home, which also stands in for an unreachable leader",
