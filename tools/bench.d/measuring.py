@@ -94,7 +94,8 @@ def launches(setup: Setup) -> list[Record]:
     script = [sys.executable, "-B", Path(__file__).with_name("launches.py")]
     sizes = (2, 3, 1) if setup.quick else (9, 100, 10)
     program, records = programs.path_of(setup.build, "cluster_program"), []
-    for isolate, mark in ((isolation.root_with_cgroups, {"root": True}), (isolation.unprivileged, {})):
+    for isolate, root in ((isolation.root_with_cgroups, True), (isolation.unprivileged, None)):
+        mark: Record = {"root": root}
         nomad, ours = [], []
         for _ in range(1 if setup.quick else HEADLINE_RUNS):
             nomad += setup.run(*script, "nomad", programs.nomad(), *sizes, isolate=isolate)
