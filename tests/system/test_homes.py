@@ -16,6 +16,7 @@ shell = "echo I am {0} | tee index.html; exec busybox httpd -f -p $PORT_HTTP"
 cpus = 0.1
 mem = 32
 network = {{ mode = "host", names = true, ports = ["http=8000"] }}
+expose.host = ["{0}.test"]
 checks = [{{ kind = "tcp", purpose = "readiness", interval = "200ms" }}]
 '''
 
@@ -30,8 +31,9 @@ class Homes(three_masters.ThreeMasters):
     def setUpClass(cls):
         super().setUpClass()
         cls.base.chmod(0o755)  # Tasks run as another user.
-        token = cls.admin("join-tokens", "create", "agent").stdout.strip()
-        cls.start(AGENT, "join", token, "--no-cgroups", "--network-range", "none", has_agent=True)
+        token = cls.admin("join-tokens", "create", "agent", "--rights", "ingress").stdout.strip()
+        cls.start(AGENT, "join", token, "--no-cgroups", "--network-range", "none", "--ingress-http", ":8080",
+                  has_agent=True)
         cls.deploy("first")
         (cls.task,) = (task["id"] for task in cls.admin.json("tasks"))
 
@@ -62,10 +64,13 @@ class Homes(three_masters.ThreeMasters):
         until(lambda: self.metric("master_mirror_polls", f"master-{self.home}"), 30, "the home serves discovery")
 
     def assert_agent_works(self, name):
-        """The first task still runs, and finds a new service by its name."""
+        """The first task still runs, and finds a new service by its name. So does the ingress."""
         self.deploy(name)
         fetch = ("exec", self.task, "--", "busybox", "wget", "-qO-", f"http://{name}:8000/")
         until(lambda: self.admin(*fetch, check=False).stdout == f"I am {name}\n", 30, f"the task reaches {name}")
+        routed = ["busybox", "wget", "-qO-", "-Y", "off", "--header", f"Host: {name}.test", f"http://{AGENT}:8080/"]
+        until(lambda: subprocess.run(routed, capture_output=True, text=True, check=False).stdout == f"I am {name}\n",
+              30, f"the ingress routes to {name}")
         self.assertEqual(self.admin("logs", self.task).stdout, "I am first\n")
 
     def test_a_frozen_home_is_replaced_by_the_standby(self):
