@@ -173,7 +173,7 @@ constexpr ChangeCommand changes[] = {
     {"scale", "Change the number of instances of a service", "Number of instances", true,
      "Examples:\n  cluster scale web 5\n  cluster scale --wait web 0"},
     {"rollback", "Roll a service back to an earlier version",
-     "The version; default: the one before the current", false,
+     "The version; default: the last one that served, never a failed one", false,
      "Examples:\n  cluster rollback --wait web\n  cluster rollback web 3"},
     {"pause", "Pause the deployment of a service", nullptr, false,
      "Examples:\n  cluster pause web"},

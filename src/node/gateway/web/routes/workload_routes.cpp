@@ -64,7 +64,7 @@ void add_deployment_routes(RouteTable& table) {
       .body(shape_of<ScaleBody>(), "instances")
       .takes({"force", "boolean", "Lets an ordered service lose most of its instances at once."});
   change("services/{name}/rollback", "rollback", "Return to an earlier version")
-      .note("The default is the version before the current one.")
+      .note("The default is the last version that served, never a failed one.")
       .changes(rollback_of_service)
       .body(shape_of<RollbackBody>())
       .takes(force_parameter)
