@@ -163,17 +163,20 @@ class Explainer {
     return names;
   }
 
-  // Calls `use(task, status)` for the open tasks of a job, with the latest status that is known.
+  // Calls `use(task)` for the tasks of a job in the state. Their ids begin with that of the job.
   template <class Use>
   void for_each_task(const JobId& job, Use use) const {
-    auto live = facts_.live.tasks.begin();  // Both tables are sorted by their keys.
-    for (const auto& [key, task] : facts_.state.tasks) {
-      if (!task.job || task.job->job != job || is_terminal(task.status.state)) continue;
-      while (live != facts_.live.tasks.end() && live->first < key) ++live;
-      const bool is_reported =
-          live != facts_.live.tasks.end() && live->first == key && live->second.latest;
-      use(task, is_reported ? *live->second.latest : task.status);
+    const TaskKey end{jobs_framework(), TaskId(job.value() + "/")};  // A slash follows the dot.
+    auto at = facts_.state.tasks.lower_bound(TaskKey{jobs_framework(), TaskId(job.value() + ".")});
+    for (; at != facts_.state.tasks.end() && at->first < end; ++at) {
+      const TaskRecord& task = (*at).second;
+      if (task.job && task.job->job == job) use(task);
     }
+  }
+
+  const TaskStatus& latest_status(const TaskRecord& task) const {
+    const master::LivingTask* live = facts_.live.tasks.get(task.key);
+    return live != nullptr && live->latest ? *live->latest : task.status;
   }
 
   Explanation of_service(const ServiceRecord& service) {
@@ -346,7 +349,9 @@ class Explainer {
     std::size_t unready = 0;
     std::set<AgentId> networked;
     add_restores(facts_, job.spec, answer);
-    for_each_task(job.spec.id, [&](const TaskRecord& task, const TaskStatus& status) {
+    for_each_task(job.spec.id, [&](const TaskRecord& task) {
+      if (is_terminal(task.status.state)) return;
+      const TaskStatus& status = latest_status(task);
       const std::string problem = problem_of_running(job, task, status);
       note_cause_of_task(facts_, task, status, answer);
       if (task.details->address != 0) networked.insert(task.agent);
@@ -407,12 +412,11 @@ class Explainer {
   // Names the unreachable agents with lost tasks that have no replacement yet.
   void add_lost_tasks(const JobRecord& job, Explanation& answer) const {
     std::map<AgentId, std::size_t> lost;
-    for (const auto& [key, task] : facts_.state.tasks) {
-      if (!task.job || task.job->job != job.spec.id) continue;
+    for_each_task(job.spec.id, [&](const TaskRecord& task) {
       if (task.status.reason == reason_agent_lost && !registered_.contains(task.agent)) {
         ++lost[task.agent];
       }
-    }
+    });
     std::size_t named = 0;
     for (const auto& [agent, count] : lost) {
       if (++named > tasks_named_max) return;
@@ -596,14 +600,12 @@ class Explainer {
       }
       return answer;
     }
-    auto live = facts_.live.tasks.begin();
-    for (const auto& [key, task] : facts_.state.tasks) {
-      while (live != facts_.live.tasks.end() && live->first < key) ++live;
-      if (!is_meant(task)) continue;
-      if (is_terminal(task.status.state)) return of_ended(task);
-      const bool is_reported =
-          live != facts_.live.tasks.end() && live->first == key && live->second.latest;
-      return of_open(task, is_reported ? *live->second.latest : task.status);
+    for (const auto& [id, framework] : facts_.state.frameworks) {
+      const TaskKey key{id, TaskId(std::string(id_in_framework(id.value(), name)))};
+      const TaskRecord* task = facts_.state.tasks.get(key);
+      if (task == nullptr || !is_meant(*task)) continue;
+      return is_terminal(task->status.state) ? of_ended(*task)
+                                             : of_open(*task, latest_status(*task));
     }
     const TaskHistory& history = facts_.state.history;
     const auto ended = std::find_if(history.rbegin(), history.rend(), is_meant);

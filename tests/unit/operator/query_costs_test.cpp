@@ -122,6 +122,54 @@ TEST_CASE("a summary counts every visible task, and visits those that changed",
   CHECK(world.ask<wire::SummaryAnswer>(wire::GetSummary{"shop"}, rights).tasks.empty());
 }
 
+TEST_CASE("an explanation visits no running tasks of other jobs", "[operator][costs]") {
+  CrowdedState world(1);
+  world.add_job("web.more", 2, 2);
+
+  const auto job = world.ask<wire::Explanation>(wire::GetExplanation{.name = "web"});
+  CHECK(world.visits < 100);
+  REQUIRE(job.reasons.size() == 1);
+  CHECK_THAT(job.reasons.front(), Catch::StartsWith("web.main.0.1 may still run"));
+  CHECK_THAT(world.ask<wire::Explanation>(wire::GetExplanation{.name = "web.main.0.1"}).summary,
+             Catch::StartsWith("web.main.0.1 is running"));
+  CHECK(world.visits < 100);
+  world.ask<wire::Failure>(wire::GetExplanation{.name = "none"});
+  CHECK(world.visits < 100);
+}
+
+TEST_CASE("the list of roles visits the tasks that changed", "[operator][costs]") {
+  CrowdedState world(1);
+  AgentRecord agent = cluster::test::agent_record("b");
+  agent.total.set("cpus", Scalar::whole(2));
+  agent.reservations = {
+      {.holders = {{.role = "zoo", .is_static = true}}, .resources = agent.total}};
+  world.apply(RegisterAgent{agent});
+  CHECK(world.ask<wire::RoleRows>(wire::GetRoles{}).rows.at(0).tasks == 10'001);
+
+  world.finish(CrowdedState::key_of("bulk0", 1000));
+
+  const auto roles = world.ask<wire::RoleRows>(wire::GetRoles{});
+  CHECK(world.visits < 1500);
+  CHECK(roles.rows.at(0).tasks == 10'000);
+  CHECK(roles.rows.at(1).used == agent.total);
+}
+
+TEST_CASE("a member's counts and lists skip the tasks of others", "[operator][costs]") {
+  CrowdedState world(1);
+  world.apply(SetGrant{{.id = "1", .principal = "boss", .rights = {"admin"}}});
+  world.apply(SetGrant{{.id = "2", .principal = "ann", .job = "web", .rights = {"viewer"}}});
+  const auto rights = registry::AccessControl(world.state).rights_of({.name = "ann"});
+  world.ask<wire::SummaryAnswer>(wire::GetSummary{}, rights);
+
+  world.finish(CrowdedState::key_of("bulk0", 1000));
+
+  CHECK(world.ask<wire::SummaryAnswer>(wire::GetSummary{}, rights).tasks ==
+        SummaryCounts{{"running", 1}});
+  CHECK(world.visits < 1500);
+  CHECK(world.ask<wire::TaskPage>(wire::SearchTasks{}, rights).rows.size() == 1);
+  CHECK(world.visits < 200);
+}
+
 TEST_CASE("pages list each of 80,000 tasks once, while some of them end", "[operator][costs]") {
   CrowdedState world(8);
   std::set<TaskKey> listed;

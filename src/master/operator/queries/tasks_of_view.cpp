@@ -17,6 +17,19 @@ struct MarkedTasks {
   std::vector<const TaskRecord*> tasks;
 };
 
+// Groups adjacent tasks of one job or framework. A caller may view all of a group or none.
+struct TasksByOwner {
+  void add(const TaskRecord& task) {
+    const auto has_same_owner = [&](const TaskRecord& other) {
+      if (task.job && other.job) return task.job->job == other.job->job;
+      return !task.job && !other.job && task.key.framework == other.key.framework;
+    };
+    if (groups.empty() || !has_same_owner(*groups.back().back())) groups.emplace_back();
+    groups.back().push_back(&task);
+  }
+  std::vector<std::vector<const TaskRecord*>> groups;
+};
+
 }  // namespace
 
 std::string id_prefix_of_project(const std::string& project) {
@@ -82,7 +95,20 @@ bool TasksOfView::each_candidate(const TaskFilter& filter, const UseRecord& use)
   };
   if (filter.job) return each_with(jobs_framework(), filter.job.value() + ".");
   const std::string prefix = id_prefix_of_project(filter.project);
-  if (prefix.empty()) return each_with({}, "");
+  if (prefix.empty() && sees_all_) return each_with({}, "");
+  if (prefix.empty()) {
+    bool goes_on = true;
+    tasks.for_each_summary<TasksByOwner>([&](const TasksByOwner& part) {
+      for (const auto& group : part.groups) {
+        const TaskRecord& last = *group.back();
+        if (!goes_on || (filter.after && last.key <= *filter.after)) continue;
+        const auto known = frameworks_.find(last.key.framework);
+        if (!is_visible(last.job, known == frameworks_.end() ? nullptr : known->second)) continue;
+        goes_on = std::ranges::all_of(group, [&](const auto* task) { return use(*task); });
+      }
+    });
+    return goes_on;
+  }
   for (const auto& [id, framework] : view_.state.frameworks) {
     if (!each_with(id, project_of_framework(id.value()) == filter.project ? "" : prefix))
       return false;
