@@ -1,8 +1,11 @@
 """`run --detach`, `wait`, the filters of `jobs`, and the commands that show the cause of a failure."""
+import json
 import unittest
+import urllib.request
 from pathlib import Path
 
 from harness import ClusterTest, Terminal, until
+from test_web import address_of
 
 SWEEP = """
 name = "sweep"
@@ -132,6 +135,32 @@ class FollowingJobs(ClusterTest):
         self.assertIn(first, self.terminal("jobs", "--name", "many").read_until("1 earlier job"))
         self.terminal("jobs", "--name", "many", "--all").read_until(others[0])
         self.assertIn("the states are active", self.cluster("jobs", "--state", "done").stderr)
+
+
+class LongQueues(ClusterTest):
+    up = ("--masters", "1", "--agents", "1")
+
+    def submit(self, name, size):
+        return self.cluster.submit(f'name = "{name}"\n{size}\nresources = "cpus:1000"\nshell = "true"\n')
+
+    def warning(self, query=""):
+        with urllib.request.urlopen(f"http://{address_of(self.cluster)}/cluster/v1/tasks?limit=1{query}", timeout=60) as page:
+            return page.headers["Warning"]
+
+    def test_a_list_says_how_many_waiting_tasks_it_omits(self):
+        small = self.submit("small", "instances = 3")
+        self.assertEqual(self.cluster("tasks", check=True).stderr, "")
+        self.assertIsNone(self.warning())
+        self.submit("large", "instances = 10000")
+        done = self.cluster("tasks", "--json", check=True)
+        self.assertEqual(len(json.loads(done.stdout)), 10000)
+        self.assertIn("only 10000 of 10003 waiting tasks are listed", done.stderr)
+        self.assertIn('not listed: 3"', self.warning("&state=waiting"))
+        self.assertEqual(self.cluster("tasks", "small", check=True).stderr, "")
+        self.assertIsNone(self.warning("&job=" + small))
+        array = self.submit("array", 'array = "1-30000"')
+        self.assertIn(" of 30000 waiting tasks", self.cluster("tasks", "array", check=True).stderr)
+        self.assertIn("not listed", self.warning("&job=" + array))
 
 
 class ForgottenJobs(ClusterTest):

@@ -264,7 +264,7 @@ void WebApi::serve_services(const WebCall& call) {
   }
   const std::string name = call.path.size() > 1 ? call.path[1] : "";
   parts_.operators.handle(
-      call.request_for(wire::GetServices{.name = name}),
+      call.request_for(wire::GetServices{.name = name}, departures_.add(call.reply)),
       [call, name, tag = std::move(tag),
        applied = parts_.registry.state().applied()](const wire::AdminBody& answer) {
         const auto* services = answer.get_if<wire::ServiceRows>();
@@ -282,7 +282,10 @@ void WebApi::serve_services(const WebCall& call) {
 }
 
 void WebApi::ask(const WebCall& call, wire::AdminBody query) {
-  parts_.operators.handle(call.request_for(std::move(query)),
+  // A long poll outlasts the grace for half-closed connections even on an idle master.
+  const bool waits = wire::describe_request(query).is_waiting_query();
+  std::stop_token gone = waits ? std::stop_token() : departures_.add(call.reply);
+  parts_.operators.handle(call.request_for(std::move(query), std::move(gone)),
                           [call](const wire::AdminBody& answer) {
                             auto json = answer_json(answer);
                             json ? call.respond(*std::move(json)) : call.refuse(json.error());
@@ -296,23 +299,29 @@ void WebApi::read(WebCall call, Make make, operators::ViewDetail detail) {
   }
   // The page of a job explains only its own waiting tasks, wherever they are in the queue.
   std::vector<std::string> jobs;
+  std::optional<registry::CallerRights> viewer;  // It is set for a list with waiting tasks.
   if (detail == operators::ViewDetail::waiting_tasks && call.is({"tasks"})) {
+    viewer = registry::AccessControl(parts_.registry.state()).rights_of(call.caller);
     const auto wanted =
         read_selection({{"job", std::string(call.parameter("job"))}}, TaskList::columns());
     if (wanted) jobs = selected_jobs(*wanted);
     if (!jobs.empty()) detail = operators::ViewDetail::basic;
   }
+  const std::stop_token gone = departures_.add(call.reply);
   parts_.operators.read(
-      [call = std::move(call), make = std::move(make),
+      [call = std::move(call), make = std::move(make), viewer = std::move(viewer), jobs, gone,
        tag = std::move(tag)](const operators::View* view) {
         if (view == nullptr) {
           return call.refuse(Errc::no_leader, "this master has stopped leading");
         }
+        if (gone.stop_requested()) return call.refuse(Errc::cancelled, "the query was abandoned");
         const double begun = processor_milliseconds();
         auto json = make(*view);
         if (!json) return call.refuse(json.error());
         HttpResponse response = json_response(*std::move(json));
         response.headers.emplace_back("ETag", tag);
+        if (const std::uint64_t more = viewer ? count_unlisted_tasks(*view, *viewer, jobs) : 0)
+          http::add_warning("waiting tasks that are not listed: " + std::to_string(more), response);
         response.headers.emplace_back("Server-Timing",
                                       timing_text(processor_milliseconds() - begun));
         call.reply->respond(std::move(response));

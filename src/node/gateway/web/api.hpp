@@ -16,6 +16,7 @@
 #include "node/gateway/leader_watch.hpp"
 #include "node/gateway/web/call.hpp"
 #include "node/gateway/web/calls/client_calls.hpp"
+#include "node/gateway/web/departure_watch.hpp"
 #include "node/gateway/web/event_stream.hpp"
 #include "node/gateway/web/history.hpp"
 #include "node/gateway/web/login/sessions.hpp"
@@ -71,6 +72,7 @@ class WebApi {
   // A large job file can take many seconds to parse, for which no query must wait.
   const std::shared_ptr<runtime::WorkQueue> job_files_;
   WaitingFiles waiting_files_;
+  DepartureWatch departures_{parts_.host};
   runtime::Lifeline lifeline_;
 };
 
