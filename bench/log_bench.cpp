@@ -7,7 +7,7 @@
 //             [--failover TRIALS] [--warm] [--verbose]
 //
 // The log is truncated as the default `SnapshotPolicy` would. With `--warm`, the measurement begins
-// after two truncations, when the journal recycles its segments.
+// after three truncations, when the journal recycles its segments.
 //
 // The mode `propose` is like `log`, with proposals to a counter instead of appends. Workers call
 // the counter; in the mode `inline` the node thread does, which also runs the callers.

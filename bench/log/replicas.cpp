@@ -179,10 +179,10 @@ std::jthread start_truncating(const Settings& settings, cluster::Log& log) {
   });
 }
 
-// The journal has its final size only after the second truncation.
+// The journal keeps all the spares that it needs only from the third truncation on.
 void load_until_truncated(Settings settings, cluster::Log& log) {
   settings.seconds = 0.2;
-  for (int truncations = 0; truncations < 2; ++truncations) {
+  for (int truncations = 0; truncations < 3; ++truncations) {
     const cluster::Position first = log.range().first;
     while (log.range().first == first) Load(settings, log, 256).wait();
   }
