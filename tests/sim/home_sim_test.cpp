@@ -120,6 +120,7 @@ TEST_CASE("no fault of a home costs an agent, a task or a lease", "[sim][homes]"
   CAPTURE(path_of(fault), seed);
   HomeCluster run(seed, seed % 2 == 0 ? with_default_timeouts() : TaskClusterOptions{.agents = 8});
   const Duration time = seed % 2 == 0 ? 20s : 7s;
+  run.pass(between(run.world.random(), 1ms, 2s));  // The age of the leases varies.
 
   inject(fault, run.world, run.network, run.cluster, run.follower_with_agents(), time);
   run.pass(time);
