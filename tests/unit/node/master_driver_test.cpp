@@ -585,6 +585,22 @@ TEST_CASE("a home answers its agents on one connection, whichever master leads",
   CHECK(dials->value == 1);
 }
 
+TEST_CASE("a home forwards discovery until all masters can feed mirrors", "[node][mirror]") {
+  Three three;
+  const int leader = three.diary.leader();
+  Member& home = three.of(leader % 3 + 1);
+  constexpr std::uint32_t earlier = registry::format_of_mirrors - 1;
+  while (home.format() < earlier) three.of(leader).propose(RaiseFormat{.format = earlier});
+  admin::Client client(three.outside.host(), three.endpoints);
+  client.set_home(home.endpoint);
+  const wire::GetInstances probe{.addressed = true, .changes = true, .agent = "a"};
+
+  CHECK(admin::expect<wire::DiscoveryUpdate>(client.ask(probe, seconds(60)).get()).has_value());
+
+  CHECK(home.metric("cluster_master_forwarded_reads_total") >= 1);
+  CHECK(home.metric("cluster_master_mirror_responses_total") == 0);
+}
+
 TEST_CASE("when the leading master dies another one leads, and nothing that was accepted is lost",
           "[node][master]") {
   Three three;

@@ -17,6 +17,7 @@ namespace {
 constexpr std::size_t home_requests_max = 10'000;  // Forwarded ones, and also held ones.
 constexpr Duration home_retry_pause = std::chrono::milliseconds(100);
 constexpr Duration resumed_wait_min = std::chrono::seconds(1);
+constexpr std::uint32_t format_of_impersonation = 11;  // Every leader knows such tokens.
 
 }  // namespace
 
@@ -51,7 +52,7 @@ void HomeRequests::on(Request request, Reply reply) {
   request.is_for_home = false;
   auto token = forwarding_token(request, host_.transport().uses_tls(),
                                 registry::AccessControl(state_).is_enforced());
-  if (!token || state_.format() < registry::format_of_mirrors ||
+  if (!token || state_.format() < format_of_impersonation ||
       !admin::is_served_by_home(request.body))
     return handle_here_(std::move(request), std::move(reply));
   dispatch(std::make_shared<Open>(
@@ -72,6 +73,7 @@ void HomeRequests::dispatch(const Shared& open) {
   if (!master_.identify(request.caller)) return handle_here_(request, open->reply);
   if (!leader_) return hold(open);
   if (get == nullptr || get->ingress || !request.caller.token.empty() ||
+      state_.format() < registry::format_of_mirrors ||
       !is_for_discovery(state_, request.caller, *get))
     return forward(open, *leader_);
   if (!mirror_) {
