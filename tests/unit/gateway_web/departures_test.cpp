@@ -56,15 +56,17 @@ TEST_CASE("a page is computed only for a client that still waits", "[gateway][we
     });
   });
   REQUIRE(promised_value(is_busy));
-  const auto get = [&](const std::string& page) {
+  const auto get = [&](const std::string& page, bool is_library = true) {
     const std::string path = "/cluster/v1/" + page;
-    const HttpRequest request{.method = "GET", .path = path, .target = path, .names = {"admin"}};
+    HttpRequest request{.method = "GET", .path = path, .target = path, .names = {"admin"}};
+    if (is_library) request.headers = {{"user-agent", "a library"}};
     auto reply = std::make_shared<WatchedReply>();
     gateway->parts->host.post([gateway, request, reply] { gateway->api->handle(request, reply); });
     return reply;
   };
 
   const Time began = gateway->parts->host.now();
+  const auto typed = get("tasks", false);
   const std::vector leaving{get("tasks"), get("overview"), get("services"), get("why/none")};
   const auto staying = get("tasks");
   for (const auto& reply : leaving) {
@@ -76,6 +78,8 @@ TEST_CASE("a page is computed only for a client that still waits", "[gateway][we
   for (const auto& reply : leaving)
     CHECK_THAT(promised_value(reply->response).body, Catch::Contains("the query was abandoned"));
   CHECK(promised_value(staying->response).status == 200);
+  CHECK(promised_value(typed->response).status == 200);
+  CHECK(typed->observer.get_future().wait_for(Duration()) == std::future_status::timeout);
 }
 
 }  // namespace cluster::gateway

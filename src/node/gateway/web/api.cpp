@@ -264,7 +264,7 @@ void WebApi::serve_services(const WebCall& call) {
   }
   const std::string name = call.path.size() > 1 ? call.path[1] : "";
   parts_.operators.handle(
-      call.request_for(wire::GetServices{.name = name}, departures_.add(call.reply)),
+      call.request_for(wire::GetServices{.name = name}, departures_.add(call.request, call.reply)),
       [call, name, tag = std::move(tag),
        applied = parts_.registry.state().applied()](const wire::AdminBody& answer) {
         const auto* services = answer.get_if<wire::ServiceRows>();
@@ -284,7 +284,7 @@ void WebApi::serve_services(const WebCall& call) {
 void WebApi::ask(const WebCall& call, wire::AdminBody query) {
   // A long poll outlasts the grace for half-closed connections even on an idle master.
   const bool waits = wire::describe_request(query).is_waiting_query();
-  std::stop_token gone = waits ? std::stop_token() : departures_.add(call.reply);
+  std::stop_token gone = waits ? std::stop_token() : departures_.add(call.request, call.reply);
   parts_.operators.handle(call.request_for(std::move(query), std::move(gone)),
                           [call](const wire::AdminBody& answer) {
                             auto json = answer_json(answer);
@@ -307,7 +307,7 @@ void WebApi::read(WebCall call, Make make, operators::ViewDetail detail) {
     if (wanted) jobs = selected_jobs(*wanted);
     if (!jobs.empty()) detail = operators::ViewDetail::basic;
   }
-  const std::stop_token gone = departures_.add(call.reply);
+  const std::stop_token gone = departures_.add(call.request, call.reply);
   parts_.operators.read(
       [call = std::move(call), make = std::move(make), viewer = std::move(viewer), jobs, gone,
        tag = std::move(tag)](const operators::View* view) {

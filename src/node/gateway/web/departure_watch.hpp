@@ -1,7 +1,8 @@
 // Notices when the client of a queued query leaves. Node thread only.
 //
 // A client that closes only its sending side, as `nc -N` does, looks like one that has left. So a
-// connection is watched only after its query has waited for a while.
+// connection is watched only after its query has waited for a while, and only if it has a
+// User-Agent header: browsers and HTTP libraries send one, and keep both sides open.
 #pragma once
 
 #include <chrono>
@@ -24,7 +25,8 @@ class DepartureWatch {
   DepartureWatch& operator=(const DepartureWatch&) = delete;
 
   // The token is stopped on the server's thread when nobody waits for the reply any more.
-  std::stop_token add(const std::shared_ptr<HttpReply>& reply) {
+  std::stop_token add(const HttpRequest& request, const std::shared_ptr<HttpReply>& reply) {
+    if (!request.has_header("user-agent")) return {};
     recent_.push_back({host_.now() + grace, reply, std::stop_source()});
     if (recent_.size() == 1) alarm_->set(recent_.front().due);
     return recent_.back().gone.get_token();
