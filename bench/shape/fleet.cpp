@@ -9,6 +9,12 @@
 #include "cluster/project_names.hpp"
 
 namespace bench {
+namespace {
+
+// All agents share one thread, which would miss their timeouts if more of them connected together.
+constexpr std::size_t at_once = 50;
+
+}  // namespace
 
 // Used only on the runtime's thread.
 class Fleet::Machine final : public AgentBehaviour {
@@ -163,12 +169,12 @@ Fleet::Fleet(ServedCluster& cluster, std::uint32_t agents) : cluster_(cluster) {
     auto machine = std::make_unique<Machine>(*this, i);
     machines_.push_back(machine.get());
     cluster.agents().add(agent_of(i), total, {}, std::move(machine));
+    wait_until("the agents register", [&] { return cluster.agents().registered() + at_once > i; });
   }
   wait_until("the agents register", [&] { return cluster.agents().registered() == agents; });
 }
 
 void Fleet::follow_discovery() {
-  constexpr std::size_t at_once = 50;
   for (std::size_t first = 0; first < size(); first += at_once)
     confirm_discovery(first, std::min(first + at_once, size()));
 }
