@@ -47,7 +47,8 @@ T promised_value(std::promise<T>& promise) {
 TEST_CASE("a page is computed only for a client that still waits", "[gateway][web][costs]") {
   const auto gateway = std::make_shared<SocketlessGateway>();
   std::promise<bool> is_busy;
-  const test::GuardedMaster master(gateway);
+  test::GuardedMaster master(gateway);
+  REQUIRE(master.ask("admin", wire::GetAgents{}));  // Only a leader answers this.
   std::promise<void> resume;
   gateway->parts->host.post([&, resumed = resume.get_future().share()] {
     gateway->parts->operators.read([&, resumed](const operators::View* view) {
