@@ -213,7 +213,9 @@ class Pages(unittest.TestCase):
         def begins_with_the_first() -> bool:
             if self.page.run(lines)[0] == 0:
                 return True
-            self.page.click("//button[contains(., 'Show earlier output')]")
+            # The response to the previous click may have removed the button by now.
+            self.page.run("[...document.querySelectorAll('button')]"
+                          ".find(one => one.innerText.includes('Show earlier output') && one.checkVisibility())?.click()")
             return False
 
         self.page.until(begins_with_the_first, "first line")
