@@ -16,7 +16,7 @@ struct AgentOrigin {
   bool is_private = false;
   bool has_certificate = false;
   bool is_member = false;
-  std::vector<std::string> names{};  // Those of its certificate.
+  std::vector<std::string> names{};  // Its certificate has these names.
   friend bool operator==(const AgentOrigin&, const AgentOrigin&) = default;
 };
 

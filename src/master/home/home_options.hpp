@@ -1,4 +1,4 @@
-// What both ends of an uplink know about their master and the cluster.
+// Both ends of an uplink share these options and this view of the masters.
 #pragma once
 
 #include <algorithm>
