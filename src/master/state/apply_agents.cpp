@@ -91,6 +91,7 @@ void RegistryApply::on(const LoseAgent& command) {
     row.since = command.at;
   });
   tell(Kind::agent_lost, command.agent);
+  events_.back().message = command.reason;
   record_agent(command.agent, "agent_unreachable", command.at, command.reason);
   lose_tasks(command.agent, "agent_lost", command.reason, command.at);
   trim_agents(state_.unreachable_agents_, state_.limits_.unreachable_agents_kept);
@@ -113,6 +114,7 @@ void RegistryApply::on(const DeclareGone& command) {
     row.network = {};
   });
   tell(Kind::agent_lost, command.agent);
+  events_.back().message = command.reason;
   record_agent(command.agent, "agent_removed", command.at, command.reason);
   lose_tasks(command.agent, "agent_gone", command.reason, command.at);
   state_.draining_.erase(command.agent);
