@@ -76,7 +76,7 @@ Result<void> recover_directory(runtime::Host& host, LogOptions& options) {
   named.self = identity.member;
   named.members = members;
   auto changes = changes_to_recover(*opened, named, options.listen, identity.incarnation,
-                                    FoundingId::of_successor(host.random_seed()));
+                                    FoundingId::of_successor(host.random_seed()), host.wall_now());
   return changes ? opened->store->commit(*changes) : std::move(changes).error();
 }
 

@@ -6,6 +6,7 @@
 
 #include "cluster/text.hpp"
 #include "replog/recovery/new_cluster.hpp"
+#include "replog/recovery/successor_round.hpp"
 #include "replog/state/guarded_call.hpp"
 #include "replog/state/state_calls.hpp"
 
@@ -74,7 +75,7 @@ Result<Endpoint> advertised_endpoint(const LogOptions& options, const Endpoint& 
 
 Result<std::vector<Change>> changes_to_recover(const OpenedLog& opened, const LogOptions& options,
                                                const Endpoint& listen, std::uint64_t incarnation,
-                                               FoundingId founding) {
+                                               FoundingId founding, WallTime now) {
   const Recovered& had = opened.recovered;
   auto sound = check_source(options.directory, *opened.store, had, has_state(options));
   if (!sound) return std::move(sound).error();
@@ -92,9 +93,9 @@ Result<std::vector<Change>> changes_to_recover(const OpenedLog& opened, const Lo
   auto prefix = chosen_prefix(opened, options);
   if (!prefix) return std::move(prefix).error();
   const ChosenPrefix& chosen = *prefix;
-  const Ballot ballot = ballot_beyond(
-      std::max(had.promised, ballot_of(chosen.term)).round + founding.value % rounds_drawn,
-      options.self);
+  const Ballot known = std::max(had.promised, ballot_of(chosen.term));
+  const std::uint64_t round = successor_round(known.round, options.content, now);
+  const Ballot ballot{.round = round + founding.value % rounds_drawn, .member = options.self};
   auto open = settle_open({{options.self, had.entries}}, chosen.end, chosen.term, ballot);
   if (!open) return std::move(open).error();
 

@@ -20,6 +20,6 @@ Result<Endpoint> advertised_endpoint(const LogOptions&, const Endpoint& listen,
 // The caller must commit the changes together. Fails if the replica lacks data.
 Result<std::vector<Change>> changes_to_recover(const OpenedLog&, const LogOptions&,
                                                const Endpoint& listen, std::uint64_t incarnation,
-                                               FoundingId);
+                                               FoundingId, WallTime now);
 
 }  // namespace cluster::replog

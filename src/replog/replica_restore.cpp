@@ -7,6 +7,7 @@
 #include "replog/opened_log.hpp"
 #include "replog/recovery/backup_restore.hpp"
 #include "replog/recovery/stream_file.hpp"
+#include "replog/recovery/successor_round.hpp"
 #include "replog/replica_recovery.hpp"
 #include "replog/state/guarded_call.hpp"
 #include "replog/state/state_calls.hpp"
@@ -149,9 +150,11 @@ Result<void> ReplicaRestore::write(
     auto fits = check_room_to_restore(files->space(), options_, about.size);
     return fits ? made.put_snapshot(about, from) : fits;
   };
-  Ballot former = std::max(ballot_of(head_.term), promised);
-  former.round += host.random_seed() % rounds_drawn;
-  auto restored = restore_parts(in, head_, made, former, host.random_seed(), put_snapshot);
+  const Ballot former = std::max(ballot_of(head_.term), promised);
+  const std::uint64_t round = successor_round(former.round, options_.content, host.wall_now());
+  const Ballot ballot{.round = round + host.random_seed() % rounds_drawn,
+                      .member = made.identity().member};
+  auto restored = restore_parts(in, head_, made, ballot, host.random_seed(), put_snapshot);
   return restored ? Result<void>{} : error_in_backup(path_, restored.error());
 }
 

@@ -8,6 +8,7 @@ import signal
 import subprocess
 import tempfile
 import unittest
+from pathlib import Path
 
 from harness import (PROGRAM, SLOWNESS, Cluster, Submitter, free_ports, kill_all, processes_of,
                      program, until)
@@ -124,6 +125,42 @@ class BackupTest(unittest.TestCase):
         # there.
         jobs = {row["id"] for row in ask(endpoint, "jobs")}
         self.assertEqual(jobs, {row["id"] for row in told[0]["jobs"]})
+
+    def test_an_agent_follows_repeated_restores_and_refuses_the_replaced_master(self):
+        base = self.folder()
+        endpoint, listen = (f"127.0.0.1:{port}" for port in free_ports(2))
+        master = self.start(base, "0", "--id", "1", "--members", f"1={endpoint}", "--cluster-id",
+                            "c0ffee", "--dir", f"{base}/0")
+        agent_log = Path(base, "agent.log")
+        with agent_log.open("wb") as log:
+            agent = subprocess.Popen([PROGRAM, "agent", "--insecure", "--masters", endpoint, "--dir",
+                                      f"{base}/a", "--listen", listen], stderr=log)
+        self.addCleanup(agent.wait)
+        self.addCleanup(agent.kill)
+
+        def served_term():
+            term = ask(endpoint, "status", "--wait", f"{60 * SLOWNESS:.0f}s")["term"]
+            until(lambda: f"term={term} agent=" in agent_log.read_text(), 30, "the agent registers")
+            return term
+
+        term = served_term()
+        steps = (["restore", f"{base}/0.backup"], ["restore", f"{base}/1.backup"],
+                 ["restore", f"{base}/0.backup"], ["recover", f"{base}/1", "--force-new-cluster"])
+        for number, step in enumerate(steps, 1):
+            ask(endpoint, "backup", f"{base}/{number - 1}.backup")
+            master.kill()
+            program(*step, "--dir", f"{base}/{number}", "--listen", endpoint, check=True)
+            master = self.start(base, str(number), "--dir", f"{base}/{number}")
+            former, term = term, served_term()
+            self.assertGreater(term, former)
+
+        master.kill()
+        self.assertNotIn("outdated master", agent_log.read_text())
+        master = self.start(base, "3", "--dir", f"{base}/3", "--agent-timeout", "2s")
+        until(lambda: "outdated master" in agent_log.read_text(), 30, "the agent refuses")
+        agent.kill()
+        until(lambda: 'why="its agent did not answer' in Path(master.log).read_text(), 30,
+              "the master logs why it has lost the agent")
 
     def test_a_directory_without_its_newest_segments_is_refused_until_they_are_back(self):
         base = self.folder()

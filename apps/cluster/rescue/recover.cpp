@@ -118,7 +118,7 @@ int force_new_cluster(const RecoverOptions& options) {
   }
   auto forced = replog::force_new_cluster(options.survivor, options.directory,
                                           ClusterUid(system_random() | 1), *listen, system_random(),
-                                          LogOptions{}.store_bytes_max);
+                                          LogOptions{}.store_bytes_max, wall_now());
   if (!forced) return fail(forced.error());
   std::printf(
       "%s is the only member, %llu, of the NEW cluster %s.\n"

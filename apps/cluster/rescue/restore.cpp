@@ -94,13 +94,14 @@ int cmd_restore(const RestoreOptions& options) {
   }
   auto reader = replog::StreamFileReader::open(options.file);
   if (!reader) return fail(reader.error());
-  auto restored =
-      replog::restore_backup(**reader, {.directory = options.directory,
-                                        .cluster = ClusterUid(random_number() | 1),
-                                        .member = NodeId(options.id),
-                                        .endpoint = *listen,
-                                        .seed = random_number(),
-                                        .store_bytes_max = LogOptions{}.store_bytes_max});
+  auto restored = replog::restore_backup(**reader,
+                                         {.directory = options.directory,
+                                          .cluster = ClusterUid(random_number() | 1),
+                                          .member = NodeId(options.id),
+                                          .endpoint = *listen,
+                                          .seed = random_number(),
+                                          .store_bytes_max = LogOptions{}.store_bytes_max},
+                                         wall_now());
   if (!restored) return fail(restored.error());
   if (options.json) {
     Json json = {{"directory", options.directory},

@@ -101,7 +101,7 @@ Result<QuorumRecovery> recover_quorum_call(const Call& call, const std::string& 
   auto plan = plan_quorum_recovery(call, directory, options.force);
   if (!plan || !plan->is_needed || options.dry_run) return plan;
   const auto former = replog::force_new_cluster_in_place(directory, ClusterUid(system_random() | 1),
-                                                         system_random());
+                                                         system_random(), call.host().wall_now());
   if (!former) {
     Error error = former.error();
     if (!replog::check_not_recovering(directory)) {

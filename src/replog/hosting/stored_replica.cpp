@@ -65,7 +65,7 @@ Result<void> StoredReplica::recover(LogOptions options, const Endpoint& listen) 
   ReplicaMark mark = state().mark;
   mark.incarnation = host_.random_seed() | 1;
   auto changes = changes_to_recover(*opened, options, listen, mark.incarnation,
-                                    FoundingId::of_successor(mark.incarnation));
+                                    FoundingId::of_successor(mark.incarnation), host_.wall_now());
   if (!changes) return std::move(changes).error();
   return store_.commit_mark(log_, mark, *changes);
 }

@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "replog/recovery/successor_round.hpp"
+
 namespace cluster::replog {
 namespace {
 
@@ -72,7 +74,8 @@ Result<Bytes> BackupSnapshotReader::read(std::size_t bytes_max) {
   return Bytes(std::move(taken));
 }
 
-Result<RestoredCluster> restore_backup(SnapshotReader& backup, const NewClusterOptions& options) {
+Result<RestoredCluster> restore_backup(SnapshotReader& backup, const NewClusterOptions& options,
+                                       WallTime now) {
   BackupReader in(backup);
   auto head = in.begin();
   if (!head) return std::move(head).error();
@@ -81,14 +84,15 @@ Result<RestoredCluster> restore_backup(SnapshotReader& backup, const NewClusterO
   auto made = NewCluster::begin(to, head->cluster);
   if (!made) return std::move(made).error();
   if (head->snapshot || always_has_state(head->content)) made->set_state_home(StateHome::snapshots);
-  return restore_parts(in, *head, *made, Ballot{}, options.seed);
+  const Ballot ballot{.round = successor_round(ballot_of(head->term).round, head->content, now),
+                      .member = options.member};
+  return restore_parts(in, *head, *made, ballot, options.seed);
 }
 
 Result<RestoredCluster> restore_parts(BackupReader& in, const BackupHead& head, NewCluster& made,
-                                      const Ballot& promised, std::uint64_t seed,
+                                      const Ballot& ballot, std::uint64_t seed,
                                       const RestoreSnapshot& restore_snapshot) {
   const NodeId member = made.identity().member;
-  const Ballot ballot = ballot_beyond(std::max(ballot_of(head.term), promised).round, member);
   const NodeId ids_end(member.value() + 1);
   if (auto set = made.set_base(head.first, head.term); !set) return std::move(set).error();
 

@@ -19,7 +19,9 @@ struct RestoredCluster {
 
 // Makes the directory that `options` name. If the backup is damaged, the incomplete directory
 // cannot be used, so check the backup with `check_backup` first. Other errors: see `NewCluster`.
-Result<RestoredCluster> restore_backup(SnapshotReader& backup, const NewClusterOptions& options);
+// `now` orders the new terms after those of earlier restores.
+Result<RestoredCluster> restore_backup(SnapshotReader& backup, const NewClusterOptions& options,
+                                       WallTime now = {});
 
 // Reads the snapshot that follows a backup's head. It returns fewer bytes only at the end.
 class BackupSnapshotReader final : public SnapshotReader {
@@ -35,10 +37,9 @@ class BackupSnapshotReader final : public SnapshotReader {
 
 using RestoreSnapshot = std::function<Result<void>(const SnapshotOffered&, SnapshotReader&)>;
 
-// Restores what follows the head, with a ballot beyond `promised`. The snapshot becomes a file of
+// Restores what follows the head, with the new log's first ballot. The snapshot becomes a file of
 // the replica, unless a function takes it.
-Result<RestoredCluster> restore_parts(BackupReader&, const BackupHead&, NewCluster&,
-                                      const Ballot& promised, std::uint64_t seed,
-                                      const RestoreSnapshot& = {});
+Result<RestoredCluster> restore_parts(BackupReader&, const BackupHead&, NewCluster&, const Ballot&,
+                                      std::uint64_t seed, const RestoreSnapshot& = {});
 
 }  // namespace cluster::replog

@@ -2,6 +2,7 @@
 
 #include "replog/journal/stores.hpp"
 #include "replog/recovery/new_cluster.hpp"
+#include "replog/recovery/successor_round.hpp"
 #include "replog/storage/directory.hpp"
 
 namespace cluster::replog {
@@ -13,7 +14,8 @@ constexpr std::size_t window_bytes = 8u << 20;
 
 Result<ForcedCluster> force_new_cluster(const std::string& from, const std::string& to,
                                         ClusterUid cluster, const Endpoint& endpoint,
-                                        std::uint64_t seed, std::uint64_t store_bytes_max) {
+                                        std::uint64_t seed, std::uint64_t store_bytes_max,
+                                        WallTime now) {
   auto info = read_directory(from);
   if (!info) return std::move(info).error();
   auto old = open_store(from, Identity{}, info->kind, store_bytes_max);
@@ -35,7 +37,9 @@ Result<ForcedCluster> force_new_cluster(const std::string& from, const std::stri
                                  .store_bytes_max = store_bytes_max},
                                 info->identity.cluster);
   if (!made) return std::move(made).error();
-  const Ballot ballot = ballot_beyond(recovered->promised.round, info->identity.member);
+  const Ballot ballot{
+      .round = successor_round(recovered->promised.round, info->identity.content, now),
+      .member = info->identity.member};
   auto open = settle_open({{ballot.member, recovered->entries}}, recovered->chosen_end,
                           recovered->chosen_term, ballot);
   if (!open) return std::move(open).error();

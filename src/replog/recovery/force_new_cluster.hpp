@@ -26,9 +26,10 @@ struct ForcedCluster {
 // only member of the new cluster `cluster`: a voter at `endpoint` with the survivor's id. Others
 // join with tokens. `seed` generates the incarnation. Fails with `corrupt` if the survivor has
 // damage or gaps, `invalid_argument` if it was no member or a witness, and `already_exists` if `to`
-// is in use.
+// is in use. `now` orders the new terms after those of earlier recoveries.
 Result<ForcedCluster> force_new_cluster(const std::string& from, const std::string& to,
                                         ClusterUid cluster, const Endpoint& endpoint,
-                                        std::uint64_t seed, std::uint64_t store_bytes_max);
+                                        std::uint64_t seed, std::uint64_t store_bytes_max,
+                                        WallTime now = {});
 
 }  // namespace cluster::replog

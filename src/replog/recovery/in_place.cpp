@@ -51,7 +51,8 @@ Result<void> move_log_files(const std::string& from, const std::string& to) {
   return {};
 }
 
-Result<void> build_new_log(const std::string& directory, ClusterUid cluster, std::uint64_t seed) {
+Result<void> build_new_log(const std::string& directory, ClusterUid cluster, std::uint64_t seed,
+                           WallTime now) {
   auto found = inspect_directory(directory, InspectionDepth::quick);
   if (!found) return found.error();
   found->store.reset();
@@ -61,7 +62,7 @@ Result<void> build_new_log(const std::string& directory, ClusterUid cluster, std
   const std::string draft = directory + "/recovery.draft";
   if (auto removed = remove_directory(draft); !removed) return removed;
   const auto forced = force_new_cluster(directory, draft, cluster, self->endpoint, seed,
-                                        LogOptions().store_bytes_max);
+                                        LogOptions().store_bytes_max, now);
   const auto lock = forced ? DirectoryLock::take(directory) : forced.error();
   if (lock) return rename_durably(draft, directory + recovery_ready);
   static_cast<void>(remove_directory(draft));
@@ -98,11 +99,11 @@ Result<std::string> exchange_logs(const std::string& directory) {
 }  // namespace
 
 Result<std::string> force_new_cluster_in_place(const std::string& directory, ClusterUid cluster,
-                                               std::uint64_t seed) {
+                                               std::uint64_t seed, WallTime now) {
   const auto only_one = DirectoryLock::take(directory + "/recovery.lock");
   if (!only_one) return only_one.error();
   if (check_not_recovering(directory)) {
-    if (auto built = build_new_log(directory, cluster, seed); !built) return built.error();
+    if (auto built = build_new_log(directory, cluster, seed, now); !built) return built.error();
   }
   return exchange_logs(directory);
 }

@@ -16,7 +16,7 @@ namespace cluster::replog {
 // Applies `force_new_cluster` to the directory itself, or finishes an interrupted call. Returns the
 // subdirectory that keeps the old log. Fails with `address_in_use` while the member runs.
 Result<std::string> force_new_cluster_in_place(const std::string& directory, ClusterUid cluster,
-                                               std::uint64_t seed);
+                                               std::uint64_t seed, WallTime now = {});
 
 // Moves the log of a removed member to such a subdirectory, so that a new member can start in the
 // directory. It can be repeated.

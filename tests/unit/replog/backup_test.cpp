@@ -4,6 +4,7 @@
 #include "base/bytes/crc32c.hpp"
 #include "replog/recovery/backup.hpp"
 #include "replog/recovery/backup_restore.hpp"
+#include "replog/recovery/inspection.hpp"
 #include "replog/storage/directory.hpp"
 #include "tests/snapshot_text.hpp"
 #include "tests/unit/replog/machines.hpp"
@@ -24,6 +25,31 @@ NewClusterOptions new_cluster(const std::string& directory, ClusterUid cluster =
           .endpoint = {"127.0.0.1", cluster::test::free_port()},
           .seed = 5,
           .store_bytes_max = std::size_t{1} << 30};
+}
+
+WallTime start_of_year(int year) { return std::chrono::sys_days(std::chrono::year(year) / 1 / 1); }
+
+// Returns the first term of a log that is restored at `now` from a backup of `term`.
+std::uint64_t restored_term(LogContent content, std::uint64_t term, WallTime now) {
+  SnapshotText backup;
+  BackupWriter writer(backup);
+  REQUIRE(writer.begin({.cluster = ClusterUid(7),
+                        .member = NodeId(2),
+                        .first = Position(1),
+                        .end = Position(1),
+                        .decided_end = Position(1),
+                        .term = term,
+                        .content = content}));
+  REQUIRE(writer.finish());
+  const TemporaryFolder folder;
+  SnapshotText in(backup.bytes);
+  REQUIRE(restore_backup(in, new_cluster(folder / "made"), now));
+  return term_of(
+      inspect_directory(folder / "made", InspectionDepth::quick).value().recovered.promised);
+}
+
+std::uint64_t after_elections(std::uint64_t term, unsigned count) {
+  return term_of({.round = ballot_of(term).round + count, .member = NodeId(9)});
 }
 
 BackupHead small_head() {
@@ -205,6 +231,50 @@ TEST_CASE("a restored log takes new members, which get everything", "[replog][ba
   REQUIRE(entries.size() == 20);
   CHECK(entries.front().data == Bytes("w0"));
   CHECK(entries.back().data == Bytes("w19"));
+}
+
+TEST_CASE("restored masters have higher terms than all earlier ones", "[replog][backup]") {
+  std::vector<std::uint64_t> reached{after_elections(0, 3)};
+  WallTime now = start_of_year(2027);
+
+  for (const std::size_t source : {0u, 0u, 2u, 2u, 4u, 0u}) {
+    now += 1s;
+    const std::uint64_t term = restored_term(LogContent::node, reached[source], now);
+    CHECK(term > reached.back());
+    reached.push_back(after_elections(term, 20));
+  }
+}
+
+TEST_CASE("a restore with a wrong clock outranks its source, and fits JSON", "[replog][backup]") {
+  const LogContent content = GENERATE(LogContent::node, LogContent::unknown);
+  const int year = GENERATE(1960, 1970, 2026, 2027, 2089, 2100, 9999);
+  CAPTURE(content, year);
+  const std::uint64_t source = restored_term(content, after_elections(0, 3), start_of_year(2027));
+
+  const std::uint64_t term = restored_term(content, source, start_of_year(year));
+
+  CHECK(term > after_elections(source, 1'000'000));
+  CHECK(term < std::uint64_t{1} << 53);
+}
+
+TEST_CASE("a restored or recovered log outranks a successor of an hour ago", "[replog][backup]") {
+  const bool is_restored = GENERATE(true, false);
+  const TemporaryFolder folder;
+  Replicas replicas(1);
+  get(replicas[0].append(Bytes("one")));
+  get(replicas[0].backup(folder / "backup"));
+  const auto now = std::chrono::floor<WallTime::duration>(std::chrono::system_clock::now());
+  const auto earlier = restored_term(LogContent::unknown, replicas[0].leadership().term, now - 1h);
+  LogOptions options = replicas.options(0);
+  replicas.stop(0);
+  if (is_restored) options.directory = folder / "made";
+
+  auto log = is_restored ? Log::restore(replicas.runtime, folder / "backup", options)
+                         : Log::recover(replicas.runtime, options);
+
+  if (!log) FAIL(log.error().message());
+  get(log->append(Bytes("two")));
+  CHECK(log->leadership().term > after_elections(earlier, 100'000));
 }
 
 TEST_CASE("a backup is not restored over a member, nor into its own cluster", "[replog][backup]") {
