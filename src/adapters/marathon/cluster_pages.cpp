@@ -9,6 +9,7 @@
 #include "adapters/marathon/path_id.hpp"
 #include "adapters/marathon/unused_offers.hpp"
 #include "api/lists/text.hpp"
+#include "api/model/task_counts.hpp"
 #include "base/reasons/reasons.hpp"
 
 namespace cluster::marathon {
@@ -172,7 +173,11 @@ Json queue_page(const Reading& reading, bool with_offers) {
     // A deployment may wait for another service, and has launched nothing yet.
     const auto& deployment = app.row->record.deployment;
     const bool is_held = deployment && deployment->state == DeploymentState::waiting;
-    if (app.waiting.empty() && !is_held) continue;
+    // Tasks behind a long queue have no rows.
+    const bool is_active = app.job != nullptr && app.job->state == JobState::active;
+    const auto waiting = std::max<std::size_t>(
+        app.waiting.size(), is_active ? cluster::count_tasks(*app.job).waiting : 0);
+    if (waiting == 0 && !is_held) continue;
     std::map<std::string, std::uint32_t> reasons;
     long left = app.waiting.empty() ? 0 : seconds_left(wire::typed_reason_of(*app.waiting.front()));
     for (const wire::TaskRow* task : app.waiting) {
@@ -186,7 +191,7 @@ Json queue_page(const Reading& reading, bool with_offers) {
       rejected.push_back({{"reason", reason}, {"declined", count}, {"processed", count}});
     }
     const std::string since = operators::iso_text(app.version->deployed_at);
-    Json item = {{"count", std::max<std::size_t>(app.waiting.size(), 1)},
+    Json item = {{"count", std::max<std::size_t>(waiting, 1)},
                  {"delay", {{"timeLeftSeconds", left}, {"overdue", left == 0}}},
                  {"since", since},
                  {"processedOffersSummary",

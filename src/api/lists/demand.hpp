@@ -22,9 +22,10 @@ struct LatestEnds {
   void add(const AgentId&, WallTime ended_at);
 };
 
-// `waiting`: tasks of jobs that are not launched.
+// `waiting` has the listed tasks that are not launched, and gives the reasons. That list may be
+// truncated, so the remaining tasks are counted in `jobs`.
 Demand demand_of(const wire::AgentRows&, const std::vector<wire::TaskRow>& waiting,
-                 const LatestEnds&, WallTime now);
+                 const LatestEnds&, WallTime now, const std::vector<const JobRecord*>& jobs = {});
 
 using cluster::to_json;
 

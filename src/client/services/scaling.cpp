@@ -8,6 +8,7 @@
 #include "api/wire/monitor_messages.hpp"
 #include "base/metrics/prometheus.hpp"
 #include "base/reasons/sentences.hpp"
+#include "client/jobs/job_finder.hpp"
 #include "client/lookups/feature_objects.hpp"
 #include "client/services/scaling_history.hpp"
 #include "client/start.hpp"
@@ -71,6 +72,11 @@ Op<Demand> get_demand(Call call) {
   const wire::SearchTasks tasks_request{.limit = all_ended_tasks, .running = false};
   const auto tasks = co_await select_tasks(call, tasks_request);
   if (!tasks) co_return tasks.error();
+  const auto open = co_await open_jobs(call);
+  if (!open) co_return open.error();
+  std::vector<const JobRecord*> jobs;
+  jobs.reserve(open->jobs.size());
+  for (const JobRecord& job : open->jobs) jobs.push_back(&job);
   std::vector<wire::TaskRow> waiting;
   operators::LatestEnds ends;
   for (const wire::TaskRow& task : tasks->rows) {
@@ -80,7 +86,7 @@ Op<Demand> get_demand(Call call) {
       waiting.push_back(task);
     }
   }
-  co_return operators::demand_of(*agents, waiting, ends, call.host().wall_now());
+  co_return operators::demand_of(*agents, waiting, ends, call.host().wall_now(), jobs);
 }
 
 }  // namespace

@@ -40,6 +40,23 @@ TEST_CASE("tasks that no agent has room for are counted by what they need", "[op
   CHECK(demand.waiting[1].resources == resources("cpus:2;mem:500"));
 }
 
+TEST_CASE("tasks without a row are counted once their stage may start", "[operator][demand]") {
+  using Outcome = StageRecord::Outcome;
+  JobRecord job;
+  job.state = JobState::active;
+  job.spec.stages = {{.name = "a"}, {.name = "b", .after = {"a"}}, {.name = "c", .after = {"b"}}};
+  for (const std::size_t size : {1'000'000U, 20U, 3U})
+    job.tasks.emplace_back().append(size, JobTask());
+  job.stages.resize(3);
+  const auto count = [&] { return demand_of({}, {}, {}, now, {&job}).waiting.at(0).count; };
+
+  CHECK(count() == 1'000'000);
+  job.stages[1].outcome = Outcome::skipped;
+  CHECK(count() == 1'000'000);
+  job.stages[0].outcome = Outcome::failed;
+  CHECK(count() == 3);
+}
+
 TEST_CASE("agents that take no tasks have no room", "[operator][demand]") {
   wire::AgentRows agents{{agent("a", "", 0)}};
   CHECK(demand_of(agents, {waiting("cpus:1")}, {}, now).waiting.empty());

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "master/operator/queries/tasks_of_view.hpp"
+#include "master/operator/queries/view_counts.hpp"
 
 namespace cluster::operators {
 
@@ -18,7 +19,7 @@ Demand demand_of(const View& view, const registry::CallerRights& rights, WallTim
     return true;
   });
   const auto agents = answer(wire::GetAgents{}, view, rights).get<wire::AgentRows>();
-  return demand_of(agents, waiting, ends, now);
+  return demand_of(agents, waiting, ends, now, jobs_visible_in(view, rights));
 }
 
 }  // namespace cluster::operators
