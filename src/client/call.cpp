@@ -8,6 +8,7 @@
 #include "api/model/project.hpp"
 #include "api/model/task_token.hpp"
 #include "api/wire/member_messages.hpp"
+#include "api/wire/search_messages.hpp"
 #include "base/reasons/reasons.hpp"
 #include "client/connection.hpp"
 #include "cluster/project_names.hpp"
@@ -18,11 +19,18 @@
 namespace cluster::calls {
 namespace {
 
-constexpr Duration waiting_notice_delay = std::chrono::seconds(1);
 constexpr Duration format_poll_interval = std::chrono::milliseconds(200);
 constexpr Duration token_poll_interval = std::chrono::milliseconds(100);
 // Longer times could overflow the clock.
 constexpr Duration call_time_max = std::chrono::hours(24 * 3650);
+
+// A healthy leader may need seconds for a page of a long list.
+Duration waiting_notice_delay(const wire::AdminBody& request) {
+  const auto* jobs = request.get_if<wire::SearchJobs>();
+  const bool may_be_long = request.is<wire::SearchTasks>() || request.is<wire::GetTasks>() ||
+                           (jobs != nullptr && !jobs->first.empty());
+  return std::chrono::seconds(may_be_long ? 5 : 1);
+}
 
 struct ForwardStop {
   std::stop_source* to;
@@ -317,9 +325,10 @@ Op<wire::AdminBody> Call::send_once(admin::Envelope envelope) const {
     const auto pending = Pending::start(call, std::move(done), outcome);
     const std::shared_ptr<Connection>& connection = call.state_->connection;
     if (connection->options().on_waiting && !request.at && !request.agent) {
-      pending->at(call, call.host().now() + wait + waiting_notice_delay, [connection] {
-        connection->outer().delivery()->execute(connection->options().on_waiting);
-      });
+      pending->at(call, call.host().now() + wait + waiting_notice_delay(request.body),
+                  [connection] {
+                    connection->outer().delivery()->execute(connection->options().on_waiting);
+                  });
     }
     request.cancel = pending->finished.get_token();
     connection->backend()->send(std::move(request)).then([pending](Result<wire::AdminBody> result) {
