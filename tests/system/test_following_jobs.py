@@ -4,7 +4,7 @@ import unittest
 import urllib.request
 from pathlib import Path
 
-from harness import ClusterTest, Terminal, until
+from harness import HAS_ADAPTERS, ClusterTest, Terminal, until
 from test_web import address_of
 
 SWEEP = """
@@ -143,6 +143,10 @@ class LongQueues(ClusterTest):
     def submit(self, name, size):
         return self.cluster.submit(f'name = "{name}"\n{size}\nresources = "cpus:1000"\nshell = "true"\n')
 
+    def get(self, path):
+        with urllib.request.urlopen(f"http://{address_of(self.cluster)}/{path}", timeout=60) as page:
+            return json.load(page)
+
     def warning(self, query=""):
         with urllib.request.urlopen(f"http://{address_of(self.cluster)}/cluster/v1/tasks?limit=1{query}", timeout=60) as page:
             return page.headers["Warning"]
@@ -155,12 +159,26 @@ class LongQueues(ClusterTest):
         done = self.cluster("tasks", "--json", check=True)
         self.assertEqual(len(json.loads(done.stdout)), 10000)
         self.assertIn("only 10000 of 10003 waiting tasks are listed", done.stderr)
-        self.assertIn('not listed: 3"', self.warning("&state=waiting"))
+        self.assertIn("only 10000 of 10003 waiting tasks", self.warning("&state=waiting"))
         self.assertEqual(self.cluster("tasks", "small", check=True).stderr, "")
         self.assertIsNone(self.warning("&job=" + small))
-        array = self.submit("array", 'array = "1-30000"')
-        self.assertIn(" of 30000 waiting tasks", self.cluster("tasks", "array", check=True).stderr)
-        self.assertIn("not listed", self.warning("&job=" + array))
+        array = self.submit("array", 'array = "1-1000000"')
+        self.assertIn(" of 1000000 waiting tasks", self.cluster("tasks", "array", check=True).stderr)
+        self.assertIn(" of 1000000 waiting tasks", self.warning("&job=" + array))
+
+        # The demand includes jobs without any listed task, but not their later stages.
+        self.cluster.submit("""name = "graph"
+stage = [{ name = "map", instances = 5, resources = "cpus:2000", shell = "true" },
+         { name = "reduce", after = ["map"], resources = "cpus:3000", shell = "true" }]""")
+        for demand in (self.cluster.json("demand"), self.get("cluster/v1/demand")):
+            self.assertEqual({row["cpus"]: row["tasks"] for row in demand["waiting"]}, {1000: 1010003, 2000: 5})
+
+        if not HAS_ADAPTERS:
+            return
+        for name, count in (("front", 10000), ("back", 4)):
+            service = f'name = "{name}"\nkind = "service"\ninstances = {count}\nresources = "cpus:1000"\nshell = "true"\n'
+            self.cluster("deploy", "-", input=service, check=True)
+        until(lambda: sorted(app["count"] for app in self.get("v2/queue")["queue"]) == [4, 10000], 30, "both are queued")
 
 
 class ForgottenJobs(ClusterTest):

@@ -172,6 +172,12 @@ class Causes(unittest.TestCase):
         self.page.see("Needs attention")
         self.assertNotIn(follower, self.page.text())
 
+    def test_a_truncated_list_gives_the_total(self) -> None:
+        job = self.cluster.submit('name = "huge"\narray = "1-30000"\nresources = "cpus:1000"\nshell = "true"')
+        self.addCleanup(self.cluster, "kill", "--wait", job)
+        self.page.open(self.url + "tasks?job=" + job)
+        self.page.see("of 30000 waiting tasks are listed")
+
     def test_a_hung_schedule_is_not_green(self) -> None:
         self.cluster.submit('name = "backup"\nschedule = "every 1s"\nshell = "exec sleep 1000"')
         self.addCleanup(self.cluster, "kill", "backup")

@@ -37,8 +37,9 @@ export function urlOf(where) {
 /**
  * @param {string} where
  * @param {{method?: string, body?: string, type?: string, etag?: string, revision?: number, signal?: AbortSignal}} options
- * @returns {Promise<{data: any, etag: string, cost: number}>} `data` is undefined if the answer still
- *   has this `etag`. `cost` is the time that the master worked for it, in milliseconds.
+ * @returns {Promise<{data: any, etag: string, cost: number, warning?: string}>} `data` is undefined
+ *   if the answer still has this `etag`. `cost` is the time that the master worked for it, in
+ *   milliseconds.
  */
 async function request(where, { method = "GET", body, type, etag, revision, signal } = {}) {
   const abort = new AbortController();
@@ -74,7 +75,8 @@ async function request(where, { method = "GET", body, type, etag, revision, sign
     const text = await response.text();
     if (!response.ok) throw errorOf(response.status, text);
     const data = text === "" ? {} : JSON.parse(text);
-    return { data, etag: response.headers.get("ETag") ?? "", cost };
+    const warning = /299 cluster "([^"]*)"/.exec(response.headers.get("Warning") ?? "")?.[1] ?? "";
+    return { data, etag: response.headers.get("ETag") ?? "", cost, warning };
   } catch (error) {
     if (error instanceof ApiError) throw error;
     if (signal?.aborted) throw new ApiError(0, "The request was cancelled.");

@@ -15,6 +15,8 @@ let isPaused = false;
 export class Watch {
   /** @type {Data | null} */
   data = null;
+  /** The master sent this with `data`, for example because a list is truncated. */
+  warning = "";
   /** @type {ApiError | null} Why the last request failed. */
   error = null;
   /** When `data` was last known to be true. */
@@ -77,6 +79,7 @@ export class Watch {
       if (request.signal.aborted) return;
       const hasNews = answer.data !== undefined || this.error !== null;
       if (answer.data !== undefined) this.data = answer.data;
+      this.warning = answer.warning ?? this.warning;
       this.#etag = answer.etag;
       this.#failures = 0;
       this.error = null;

@@ -73,7 +73,15 @@ export class RowList {
       { class: "row-list" },
       this.#tools(),
       whenLoaded(this.#watch, (list) => this.#table(list)),
+      this.#warning(),
     );
+  }
+
+  #warning() {
+    const { data, warning } = this.#watch;
+    // Only waiting tasks are omitted, and they have no agent.
+    if (!data || !warning || this.#options.fixed?.agent) return null;
+    return h("p", { role: "note" }, `Note: ${warning}.`);
   }
 
   #filters() {

@@ -55,6 +55,32 @@ TEST_CASE("a long queue hides no tasks, and is sent only to who lists it", "[cli
   const std::vector<TaskInfo> all = value_of(client.tasks());
   REQUIRE(all.size() == 10'001);
   CHECK(all.back().state == TaskState::finished);
+  std::string totals;
+  for (const TaskInfo& task : all) totals += task.detail.value("waiting_total");
+  CHECK(totals == (is_old ? "" : "20003"));
+  CHECK(value_of(client.demand()).waiting.at(0).count == 20'003);
+}
+
+TEST_CASE("a slow page of tasks is not reported as a missing leader", "[client]") {
+  std::atomic<int> notices = 0;
+  EmbeddedCluster cluster;
+  Promise<wire::AdminBody> page;
+  value_of(cluster.connect().volume_restores());  // This waits for the latest format.
+  const Interceptor hold = [&](admin::Envelope request, calls::Backend& network) {
+    return request.body.is<wire::SearchTasks>() ? page.op() : network.send(std::move(request));
+  };
+  const Client client = ClientAccess::make(std::make_shared<calls::Connection>(
+      cluster.runtime.host(), ClientOptions{.on_waiting = [&] { ++notices; }},
+      [&](runtime::Host& host) {
+        return std::make_unique<InterceptingBackend>(host, cluster.endpoints, std::nullopt, hold);
+      }));
+  value_of(client.status());
+  notices = 0;
+
+  const Client hurried = client.with({.timeout = std::chrono::milliseconds(1500)});
+
+  CHECK(error_of(hurried.tasks()).code == Errc::timed_out);
+  CHECK(notices == 0);
 }
 
 }  // namespace

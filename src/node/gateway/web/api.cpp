@@ -10,6 +10,7 @@
 #include "cluster/gateway.hpp"
 #include "master/driver.hpp"
 #include "master/operator/complete/demand.hpp"
+#include "master/operator/queries/waiting_count.hpp"
 #include "master/operator/service.hpp"
 #include "master/replica/driver.hpp"
 #include "master/state/access_control.hpp"
@@ -320,8 +321,10 @@ void WebApi::read(WebCall call, Make make, operators::ViewDetail detail) {
         if (!json) return call.refuse(json.error());
         HttpResponse response = json_response(*std::move(json));
         response.headers.emplace_back("ETag", tag);
-        if (const std::uint64_t more = viewer ? count_unlisted_tasks(*view, *viewer, jobs) : 0)
-          http::add_warning("waiting tasks that are not listed: " + std::to_string(more), response);
+        if (viewer) {
+          const auto waiting = operators::waiting_count_of(*view, *viewer, jobs);
+          if (waiting.is_truncated()) http::add_warning(waiting.notice(), response);
+        }
         response.headers.emplace_back("Server-Timing",
                                       timing_text(processor_milliseconds() - begun));
         call.reply->respond(std::move(response));

@@ -7,8 +7,6 @@
 
 #include "base/task/array_numbers.hpp"
 #include "base/task/task_settings_fields.hpp"
-#include "master/operator/queries/view_counts.hpp"
-#include "master/state/access_objects.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -49,26 +47,6 @@ std::vector<std::string> selected_jobs(const Selection& wanted) {
   const std::set<std::string> jobs(given.begin(), given.end());
   if (jobs.contains("")) return {};
   return {jobs.begin(), jobs.end()};
-}
-
-std::uint64_t count_unlisted_tasks(const operators::View& view,
-                                   const registry::CallerRights& rights,
-                                   const std::vector<std::string>& sorted_jobs) {
-  auto tally = sorted_jobs.empty() ? operators::tally_jobs(view, rights) : operators::JobTally();
-  for (const std::string& id : sorted_jobs) {
-    const JobRecord* job = view.state.jobs.get(JobId(id));
-    if (job != nullptr && rights.allows(Right::view, registry::object_of(job->spec)))
-      tally.add(*job);
-  }
-  std::uint64_t listed = 0;
-  const operators::TasksOfView tasks(view, rights);
-  tasks.each({.launched = false, .history_max = 0}, [&](const operators::KnownTask& task) {
-    const std::optional<JobRef>& ref = task.job();
-    if (sorted_jobs.empty() || (ref && std::ranges::binary_search(sorted_jobs, ref->job.value())))
-      ++listed;
-    return true;
-  });
-  return tally.waiting_tasks - std::min(tally.waiting_tasks, listed);
 }
 
 std::string_view state_of(const operators::KnownTask& task) {

@@ -17,9 +17,6 @@ namespace cluster::gateway {
 std::string_view state_of(const operators::KnownTask&);
 // Returns the jobs to which a selection of tasks is limited, sorted; none if it allows others.
 std::vector<std::string> selected_jobs(const Selection&);
-// Counts the visible waiting tasks that have no row in the view. No jobs stand for all.
-std::uint64_t count_unlisted_tasks(const operators::View&, const registry::CallerRights&,
-                                   const std::vector<std::string>& sorted_jobs);
 
 class TaskList {
  public:
