@@ -59,7 +59,10 @@ Result<Json> parse_limited_json(std::string_view text, std::size_t values_max,
                                 typename Json::parser_callback_t watch) {
   if (auto fits = check_json_limits(text, values_max); !fits) return std::move(fits).error();
   JsonBuilder<Json> builder(std::move(watch));
-  if (Json::sax_parse(text.begin(), text.end(), &builder)) return builder.take();
+  // `Json::sax_parse` would link the readers of five binary formats into every program.
+  using Input = decltype(nlohmann::detail::input_adapter(text.begin(), text.end()));
+  nlohmann::detail::parser<Json, Input> parser(Input(text.begin(), text.end()));
+  if (parser.sax_parse(&builder)) return builder.take();
   if (builder.error().empty()) return Json(Json::value_t::discarded);
   return Error{Errc::invalid_argument, builder.error()};
 }
