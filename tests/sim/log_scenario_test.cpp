@@ -4,54 +4,12 @@
 #include "sim/disk_faults.hpp"
 #include "sim/log_cluster.hpp"
 #include "tests/catch.hpp"
+#include "tests/sim/settled_log.hpp"
 
 using namespace cluster;
 using namespace cluster::sim;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-
-namespace {
-
-// A cluster with a leader and without faults.
-struct Settled {
-  explicit Settled(std::size_t size, std::uint64_t seed)
-      : Settled(LogClusterOptions{.seed = seed, .size = size}) {}
-  explicit Settled(const LogClusterOptions& options) : cluster(options) {
-    cluster.start_all();
-    REQUIRE(cluster.step_until(cluster.world().now() + seconds(10),
-                               [this] { return cluster.leader() != nullptr; }));
-    REQUIRE(cluster.leader() != nullptr);
-  }
-
-  LogMember& leader() { return *cluster.leader(); }
-  std::vector<LogMember*> followers() {
-    std::vector<LogMember*> found;
-    for (LogMember& member : cluster.members()) {
-      if (&member != cluster.leader()) found.push_back(&member);
-    }
-    return found;
-  }
-  void run(Duration duration) { cluster.step_until(cluster.world().now() + duration); }
-
-  // Counts the consecutive appends through this member that succeed within the time.
-  std::size_t appends_through(LogMember& member, Duration duration) {
-    Time end = cluster.world().now() + duration;
-    std::size_t succeeded = 0;
-    while (cluster.world().now() < end && !cluster.checker().violation()) {
-      auto heard = std::make_shared<std::optional<bool>>();
-      cluster.append(member, "s" + std::to_string(++texts), 0,
-                     [heard](const Result<Position>& at) { *heard = at.has_value(); });
-      cluster.step_until(end, [&] { return heard->has_value(); });
-      succeeded += heard->value_or(false) ? 1 : 0;
-    }
-    return succeeded;
-  }
-
-  LogCluster cluster;
-  std::uint64_t texts = 0;
-};
-
-}  // namespace
 
 TEST_CASE("a partial partition like Cloudflare's of 2020 ends no term and stops no append",
           "[sim][scenario]") {
@@ -59,7 +17,7 @@ TEST_CASE("a partial partition like Cloudflare's of 2020 ends no term and stops 
   // reached both, and elections followed each other for hours.
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     INFO("seed " << seed);
-    Settled settled(3, seed);
+    SettledLog settled(3, seed);
     LogMember& leader = settled.leader();
     LogMember& cut_off = *settled.followers()[0];
     LogMember& between = *settled.followers()[1];
@@ -79,7 +37,7 @@ TEST_CASE("a partial partition like Cloudflare's of 2020 ends no term and stops 
 TEST_CASE("a leader that can send but not receive is replaced", "[sim][scenario]") {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     INFO("seed " << seed);
-    Settled settled(3, seed);
+    SettledLog settled(3, seed);
     LogMember& deaf = settled.leader();
     std::vector<LogMember*> others = settled.followers();
 
@@ -96,7 +54,7 @@ TEST_CASE("a leader that can send but not receive is replaced", "[sim][scenario]
 TEST_CASE("a leader that can receive but not send is replaced", "[sim][scenario]") {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     INFO("seed " << seed);
-    Settled settled(3, seed);
+    SettledLog settled(3, seed);
     LogMember& mute = settled.leader();
     std::vector<LogMember*> others = settled.followers();
 
@@ -115,7 +73,7 @@ TEST_CASE("the only member that reaches a majority becomes the leader", "[sim][s
   // others, which reach only that one.
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     INFO("seed " << seed);
-    Settled settled(5, seed);
+    SettledLog settled(5, seed);
     LogMember& hub = *settled.followers()[0];
 
     for (LogMember& a : settled.cluster.members()) {
@@ -134,7 +92,7 @@ TEST_CASE("the only member that reaches a majority becomes the leader", "[sim][s
 TEST_CASE("a leader that was stopped while another took over does not answer reads from the past",
           "[sim][scenario]") {
   for (bool stops_clock : {false, true}) {
-    Settled settled(3, 1);
+    SettledLog settled(3, 1);
     LogMember& stopped = settled.leader();
     LogMember& next = *settled.followers()[0];
 
@@ -173,7 +131,7 @@ TEST_CASE(
   const bool is_paused = GENERATE(true, false);
   double stalls = 0;
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-    Settled settled(3, seed);
+    SettledLog settled(3, seed);
     LogMember& leader = settled.leader();
     REQUIRE(settled.appends_through(leader, milliseconds(100)) > 0);
     settled.cluster.append(leader, "written meanwhile", 0, [](const Result<Position>&) {});
@@ -205,7 +163,7 @@ TEST_CASE(
     options.limits.unsynced_bytes_max = 50'000;
     options.limits.group_bytes_max = 10'000;
     options.limits.pipeline.accept_bytes_max = 5'000;
-    Settled settled(options);
+    SettledLog settled(options);
     LogMember& slow = *settled.followers()[0];
     LogCluster& cluster = settled.cluster;
     const Time end = cluster.world().now() + seconds(10);
@@ -243,7 +201,7 @@ TEST_CASE(
     options.snapshots = {.after_bytes = 100'000, .after_entries = 40, .keep_bytes = 0};
     // Small chunks, so that other snapshots are made during the transfer.
     options.limits.snapshot_chunk_bytes = 10;
-    Settled settled(options);
+    SettledLog settled(options);
     LogCluster& cluster = settled.cluster;
     LogMember& leader = settled.leader();
     REQUIRE(settled.appends_through(leader, seconds(1)) > 100);
@@ -301,7 +259,7 @@ TEST_CASE(
     // The entry is still in memory, or it must be read again.
     for (std::size_t window : {500u, 100'000u}) {
       INFO("seed " << seed << ", window " << window);
-      Settled settled(with_scrubber(seed, 3, window));
+      SettledLog settled(with_scrubber(seed, 3, window));
       LogCluster& cluster = settled.cluster;
       REQUIRE(settled.appends_through(settled.leader(), seconds(1)) > 50);
       settled.run(seconds(1));
@@ -328,7 +286,7 @@ TEST_CASE(
 TEST_CASE(
     "if two copies differ and no third one can decide, both stay and the difference is reported",
     "[sim][scenario][scrub]") {
-  Settled settled(with_scrubber(4, 3, 500));
+  SettledLog settled(with_scrubber(4, 3, 500));
   LogCluster& cluster = settled.cluster;
   REQUIRE(settled.appends_through(settled.leader(), seconds(1)) > 50);
   settled.run(seconds(1));
@@ -351,7 +309,7 @@ TEST_CASE("the scrubber finds and repairs flipped bits in entries that nobody re
           "[sim][scenario][scrub]") {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     INFO("seed " << seed);
-    Settled settled(with_scrubber(seed, 3, 500));
+    SettledLog settled(with_scrubber(seed, 3, 500));
     REQUIRE(settled.appends_through(settled.leader(), seconds(1)) > 50);
     settled.run(seconds(1));
     LogMember& victim = *settled.followers()[0];
@@ -391,7 +349,7 @@ struct Deposed {
     settled.run(milliseconds(200));
   }
 
-  Settled settled;
+  SettledLog settled;
   std::size_t answers = 0;
 };
 

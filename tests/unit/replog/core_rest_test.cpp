@@ -132,9 +132,9 @@ TEST_CASE("an append ends the rest at once, and the silence before it is held ag
   CHECK(sent<Heartbeat>(woken.now).size() == 2);
   CHECK(member.core.role() == Role::leader);
 
-  CHECK(member.tick(500ms).now.size() > 0);
+  for (int beat = 0; beat < 9; ++beat) CHECK_FALSE(member.tick(60ms).now.empty());
   CHECK(member.core.role() == Role::leader);
-  member.tick(200ms);
+  member.tick(60ms);
   CHECK(member.core.role() == Role::follower);
 }
 

@@ -59,10 +59,10 @@ TEST_CASE("a leader that hears no quorum for an election timeout steps down", "[
   member.append({1, bytes("x"), 0});
   member.append({2, bytes("a writer's"), term_of(ballot(1))});
 
-  member.tick(300ms);
+  for (int beat = 0; beat < 9; ++beat) member.tick(60ms);
   CHECK(member.core.role() == Role::leader);
 
-  Effects effects = member.tick(400ms);
+  Effects effects = member.tick(60ms);
   CHECK(member.core.role() == Role::follower);
   CHECK_FALSE(member.core.leadership().leader);
   auto failed = only<AppendFailed>(effects.now);

@@ -111,11 +111,8 @@ void Core::on_time(Time now, Effects& effects) {
     case Role::leader:
       // Has its own timer, because news and reads can cause heartbeats at any time.
       if (now >= check_at_) {
-        check_at_ = now + options_.heartbeat_interval;
-        if (pipeline_->heard_by_quorum(now) + options_.election_timeout <= now) {
-          stop_leading(now, "no quorum was heard from", effects);
-          break;
-        }
+        check_quorum(now, effects);
+        if (role_ != Role::leader) break;
         resend(now, effects);
         if (configuration_.has_witness()) ask_witnesses(now, effects);
         if (asked_change_) consider_change(now, effects);

@@ -26,6 +26,7 @@
 #include "replog/protocol/lease.hpp"
 #include "replog/protocol/local_appends.hpp"
 #include "replog/protocol/local_commands.hpp"
+#include "replog/protocol/members/election_backoff.hpp"
 #include "replog/protocol/members/profile_table.hpp"
 #include "replog/protocol/members/successors.hpp"
 #include "replog/protocol/pipeline.hpp"
@@ -226,6 +227,7 @@ class Core {
   void note_ballot(Ballot);
   Ballot next_ballot() const;
   void postpone_election(Time);
+  void check_quorum(Time, Effects&);
   void tell_leadership(Effects&);
 
   // Leading (core_leading.cpp).
@@ -433,6 +435,7 @@ class Core {
   Ballot highest_;  // The highest ballot seen anywhere.
   Time election_at_{};
   Time heard_leader_at_;
+  ElectionBackoff backoff_{options_.election_timeout};
 
   // The leader that this member follows; itself when it leads.
   NodeId leader_;

@@ -20,6 +20,18 @@ void Core::postpone_election(Time now) {
   election_at_ = now + Duration(random_.between(least, 2 * least));
 }
 
+// A leader that was held up has sent no heartbeats and read no responses. That is not the fault of
+// the others, so they are judged as of the time when the check was due, and get time to respond.
+void Core::check_quorum(Time now, Effects& effects) {
+  const Duration timeout = backoff_.timeout(now);
+  const Time due = check_at_;
+  check_at_ = now + std::max(options_.heartbeat_interval, std::min(now - due, timeout));
+  if (now - due >= timeout) backoff_.on_silence();
+  if (pipeline_->heard_by_quorum(now) + timeout > due) return;
+  backoff_.on_silence();
+  stop_leading(now, "no quorum was heard from", effects);
+}
+
 // When a process dies, its system closes its connections at once, long before its silence is
 // noticed. So the loss of the leader's connection brings the election forward. If only the
 // connection broke, a heartbeat arrives over another one in the time that is left, or the members
@@ -29,6 +41,7 @@ void Core::on_lost(Time now, NodeId member, Effects& effects, bool lacks_state) 
   successors_.on_lost(member);
   if (is_resting() && (role_ == Role::leader || member == leader_)) wake(now);
   if (role_ == Role::follower && member == leader_) {
+    backoff_.on_leader_gone();
     heard_leader_at_ = std::min(heard_leader_at_, now - options_.election_timeout);
     auto beat = static_cast<std::uint64_t>(options_.heartbeat_interval.count());
     Time soon = now + Duration(random_.between(beat, 2 * beat));
@@ -41,6 +54,7 @@ void Core::on_lost(Time now, NodeId member, Effects& effects, bool lacks_state) 
 void Core::drop_silent_leader(Time now, Effects& effects) {
   bool is_leaderless = now - heard_leader_at_ >= options_.election_timeout;
   if (!is_leaderless || !leader_) return;
+  backoff_.on_silence();
   leader_ = NodeId{};
   fail_forwarded("the leader fell silent", effects);
   tell_leadership(effects);
@@ -85,6 +99,7 @@ void Core::on(Time now, NodeId from, const PreVote& request, Effects& effects) {
   bool hears_leader = role_ == Role::leader || now - heard_leader_at_ < options_.election_timeout;
   bool granted = !hears_leader && request.ballot > acceptor_.promised() &&
                  !lease_grant_.forbids(from, now) && !damage().has_from(chosen_end_);
+  if (granted && leader_) backoff_.on_silence();
   effects.now.push_back(
       Send{from, PreVoteResponse{.ballot = request.ballot,
                                  .granted = granted,
@@ -293,6 +308,7 @@ void Core::propose_again(const Preparation& preparation, Effects& effects) {
 void Core::stop_leading(Time now, std::string_view why, Effects& effects) {
   CLUSTER_CHECK(role_ == Role::leader, "only a leader steps down");
   counters_.step_downs += 1;
+  if (check_at_ <= now - options_.election_timeout) backoff_.on_silence();  // It was held up.
   quiescence_.reset();
   log_.info("steps down", "ballot", ballot_, "why", why);
   give_lease_up(now, effects);
@@ -373,15 +389,17 @@ void Core::become_follower(Time now, std::string_view why, Effects& effects) {
 
 void Core::follow(Time now, NodeId leader, Ballot ballot, Effects& effects) {
   heard_leader_at_ = now;
+  const bool is_new = leader_ballot_ != ballot;
+  if (is_new) backoff_.on_new_term(now);
   if (leader != options_.self) {
     if (role_ == Role::leader || role_ == Role::candidate) {
       become_follower(now, "another member leads", effects);
     }
     role_ = Role::follower;
     postpone_election(now);
+    election_at_ += backoff_.timeout(now) - options_.election_timeout;
   }
-  if (leader_ == leader && leader_ballot_ == ballot) return;
-  bool is_new = leader_ballot_ != ballot;
+  if (leader_ == leader && !is_new) return;
   if (is_new) quiescence_.on_new_leader();
   if (leader != options_.self) quiescence_.reset();
   if (is_new || leader_ != leader) fail_forwarded("another term began", effects);

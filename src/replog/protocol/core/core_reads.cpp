@@ -95,6 +95,7 @@ void Core::give_lease_up(Time now, Effects& effects) {
 // A leader that stops asking for a lease is about to leave. Returns true if a lease was revoked.
 bool Core::take_revocation(Time now, const Heartbeat& beat, Effects& effects) {
   if (beat.wants_lease || !lease_grant_.revoke(beat.ballot, beat.sequence)) return false;
+  backoff_.on_leader_gone();
   heard_leader_at_ = now - options_.election_timeout;
   if (role_ == Role::candidate && !preparation_->is_whole(options_.self)) {
     send_prepare(now, options_.self, effects);
