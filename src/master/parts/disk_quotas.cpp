@@ -78,6 +78,7 @@ void DiskQuotas::on(Timestamp at, const AgentId& agent, const wire::DiskReport& 
   if (!session || list_.roles.empty()) return;
   unreported_.erase(agent);
   std::vector<wire::RoleDiskUse> counted;
+  counted.reserve(report.uses.size());
   std::set<std::string> roles;
   const auto unmarked = roles_of_unmarked_copies(parts_.state, parts_.agents.volumes().of(agent));
   for (const wire::RoleDiskUse& use : report.uses) {
@@ -93,6 +94,7 @@ void DiskQuotas::on(Timestamp at, const AgentId& agent, const wire::DiskReport& 
   wire::DiskVerdict verdict{.number = report.number};
   for (const std::string& role : roles) {
     store_standing(at, role, effects);  // The log has this before the end of a stopped task.
+    if (is_clearly_within(role) && !arriving_.contains(role)) continue;
     if (std::string excess = excess_of(role); !excess.empty())
       verdict.exceeded.push_back({role, std::move(excess)});
     if (std::string clutter = clutter_of(role); !clutter.empty())
@@ -287,7 +289,7 @@ void DiskQuotas::send_list(const AgentId& agent, Effects& effects) const {
 void DiskQuotas::replace_uses(const AgentId& agent, std::vector<wire::RoleDiskUse> uses) {
   const auto apply = [this](const wire::RoleDiskUse& use, auto operation) {
     for (std::string_view role = use.role; !role.empty(); role = rules::role_around(role)) {
-      const std::string& name = *unsettled_.emplace(role).first;
+      const std::string& name = *unsettled_.insert(std::string(role)).first;
       StoredData& total = totals_[name];
       total.volume_bytes = operation(total.volume_bytes, use.volumes);
       total.image_bytes = operation(total.image_bytes, use.images);
@@ -300,10 +302,11 @@ void DiskQuotas::replace_uses(const AgentId& agent, std::vector<wire::RoleDiskUs
       if (arriving == 0) arriving_.erase(name);
     }
   };
-  for (const wire::RoleDiskUse& use : uses_[agent]) apply(use, std::minus());
+  std::vector<wire::RoleDiskUse>& known = uses_[agent];
+  for (const wire::RoleDiskUse& use : known) apply(use, std::minus());
   for (const wire::RoleDiskUse& use : uses) apply(use, std::plus());
-  uses_.erase(agent);
-  if (!uses.empty()) uses_[agent] = std::move(uses);
+  known = std::move(uses);
+  if (known.empty()) uses_.erase(agent);
 }
 
 StoredData DiskQuotas::stored_by(const std::string& role) const {
@@ -321,7 +324,19 @@ double DiskQuotas::limit_of(const std::string& role) const {
   return record->limit.at("disk").to_double() * (1 << 20);
 }
 
+bool DiskQuotas::is_clearly_within(const std::string& role) const {
+  const auto total = totals_.find(role);
+  const RoleRecord* record = parts_.state.roles().get(role);
+  if (total == totals_.end() || record == nullptr) return true;
+  const auto disk = record->limit.find("disk");
+  if (disk == record->limit.end()) return true;
+  const double limit = disk->second.to_double() * (1 << 20);
+  return working_bytes(total->second, limit) <= limit &&
+         static_cast<double>(total->second.set_aside_bytes) <= limit;
+}
+
 std::string DiskQuotas::excess_of(const std::string& role) const {
+  if (is_clearly_within(role)) return {};
   const double limit = limit_of(role);
   const StoredData data = stored_by(role);
   if (working_bytes(data, limit) <= limit) return {};

@@ -9,6 +9,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "api/model/access.hpp"
@@ -59,6 +60,8 @@ class DiskQuotas {
   StoredData stored_by(const std::string& role) const;
   // Fails unless these bytes and the arriving ones fit the role's own limit.
   Result<void> check_room(const std::string& role, std::uint64_t bytes) const;
+  // It reads no documents, because each report of each agent asks it for many roles.
+  bool is_clearly_within(const std::string& role) const;
   // Returns an empty text unless the role is over an enforced limit of its own.
   std::string excess_of(const std::string& role) const;
   // The same for the copies that are set aside.
@@ -73,11 +76,11 @@ class DiskQuotas {
   std::map<JobId, std::vector<wire::DiskOwner>> job_images_;  // Only unfinished jobs are here.
   std::map<AgentId, std::vector<wire::RoleDiskUse>> uses_;
   std::map<std::string, std::map<std::string, std::uint64_t>> backups_;  // By volume and role.
-  std::map<std::string, StoredData> totals_;       // Each includes the roles within its own.
-  std::map<std::string, std::uint64_t> arriving_;  // These do too.
-  std::set<std::string> unsettled_;                // The documents of these roles may be outdated.
-  std::set<std::string> storing_;                  // A change of their documents is in progress.
-  std::set<AgentId> unreported_;  // The totals lack these agents, which an earlier leader knew.
+  std::unordered_map<std::string, StoredData> totals_;  // Each includes the roles within its own.
+  std::map<std::string, std::uint64_t> arriving_;       // These do too.
+  std::set<std::string> unsettled_;  // The documents of these roles may be outdated.
+  std::set<std::string> storing_;    // A change of their documents is in progress.
+  std::set<AgentId> unreported_;     // The totals lack these agents, which an earlier leader knew.
   Time awaits_until_{};
 };
 
