@@ -47,7 +47,8 @@ bool prefers_home(const wire::AdminBody& request) {
 
 Result<void> check_request(const wire::AdminBody& request) {
   const bool is_bytes = request.is<wire::AskKeys, wire::WriteExec>();
-  if (is_bytes) return {};
+  // Agents poll all the time, with requests that no user has written.
+  if (is_bytes || is_agent_discovery(request)) return {};
   const Bytes bytes = wire::encode(wire::AdminMessage{.id = 1, .body = request});
   if (auto decoded = wire::decode_admin_message(bytes.view()); !decoded) {
     // "message on the admin lane: the id of the task is ..."
