@@ -82,7 +82,7 @@ void ServedCluster::start(std::size_t masters, std::optional<std::uint32_t> task
     give_up("cannot prepare a directory");
   masters_[0] =
       std::make_unique<Process>(master_words(directory_of(0), endpoints_[0], tasks ? "-" : "new"));
-  client_ = std::make_unique<admin::Client>(runtime_.host(), endpoints_);
+  client_ = std::make_unique<admin::Client>(users_runtime_.host(), endpoints_);
   for (std::size_t i = 1; i < masters; ++i) join(i);
   agents_ = std::make_unique<SimulatedAgents>(runtime_, endpoints_);
 }

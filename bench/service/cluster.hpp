@@ -36,7 +36,7 @@ class ServedCluster {
   // Adds the agents from number 0 on, and waits until they are registered.
   void add_agents(std::uint32_t count, const Resources& machine, std::uint32_t tasks = 0);
   SimulatedAgents& agents() { return *agents_; }
-  Runtime& threads() { return runtime_; }
+  Runtime& threads() { return users_runtime_; }
   runtime::Host& host() { return runtime_.host(); }
   const std::vector<Endpoint>& endpoints() const { return endpoints_; }
 
@@ -71,6 +71,9 @@ class ServedCluster {
 
   const std::string directory_;
   Runtime runtime_;
+  // A user's request must not wait behind the messages of thousands of agents.
+  Runtime users_runtime_ =
+      Runtime::threads({.security = security_for(std::string("cluster:") + principal)});
   std::vector<Endpoint> endpoints_;
   std::vector<std::unique_ptr<Process>> masters_;
   std::unique_ptr<admin::Client> client_;

@@ -104,7 +104,7 @@ class Scenario {
         cluster_.term() == term ? "true" : "false");
   }
 
-  // Counts those of this process: of the agents, and of the client that makes the changes.
+  // Counts those of the agents.
   double handshakes() {
     Metrics metrics;
     runtime::run_on_node(cluster_.host(), [&] { metrics = cluster_.host().metrics(); });
