@@ -201,11 +201,15 @@ struct MasterDriver::Impl {
     }
   }
 
-  void perform(Close& close) { end_session(close.session); }
+  void perform(Close& close) {
+    const auto open = sessions.find(close.session);
+    if (open != sessions.end()) end_session(close.session, open->second.lane);
+  }
 
-  void end_session(SessionId id) {
+  void end_session(SessionId id, Lane lane) {
     sessions.erase(id);
-    if (!is_inner(id)) return agents.close(id);  // It also closes those of other lanes.
+    if (lane == Lane::agent) return agents.close(id);
+    if (!is_inner(id)) return host.transport().close(id);
     if (auto session = inner.extract(id)) session.mapped()(nullptr);
   }
 
@@ -381,7 +385,7 @@ struct MasterDriver::Impl {
     if (!core && lane == Lane::agent && is_carried(id)) return;  // Its term has ended.
     if (sessions.size() >= options.limits.sessions_max) {
       ++sessions_refused;
-      return end_session(id);
+      return end_session(id, lane);
     }
     sessions[id] = {lane, peer};
     if (core) core->opened(moment(), id, lane, std::move(peer));
@@ -409,7 +413,7 @@ struct MasterDriver::Impl {
       const auto* request = message->template get_if<wire::RegisterAgentRequest>();
       if (!core && request != nullptr) consider_handover(id, *request);
       if (request != nullptr && request->accepts_home && agents.offer_home(id))
-        return end_session(id);
+        return end_session(id, lane);
     }
     act([&](Effects& effects) {
       if (core && message) return core->on(moment(), id, *message, effects);

@@ -243,7 +243,7 @@ void AgentSessions::schedule() {
     const bool is_single = view_.members.size() <= 1 && !uplink_;
     tick_alarm_->set(host_.now() + (is_single ? options_.silence_max() : options_.tick_interval()));
   }
-  if (is_flush_due_ || (!home_.has_output() && uplinks_.with_output().empty())) return;
+  if (is_flush_due_ || (!home_.has_output() && !uplinks_.has_output())) return;
   is_flush_due_ = true;
   if (view_.own_term == 0 && home_.agents() >= batching_agents_min)
     return flush_alarm_->set(host_.now() + batching_delay);
@@ -271,7 +271,7 @@ void AgentSessions::flush() {
     }
     feed_home([&](Time now, HomeEffects& effects) { home_.on_uplink_batch(now, batch, effects); });
   }
-  is_flush_due_ = !has_sent && (home_.has_output() || !uplinks_.with_output().empty());
+  is_flush_due_ = !has_sent && (home_.has_output() || uplinks_.has_output());
   is_flush_due_ ? flush_alarm_->set(host_.now() + batching_delay) : schedule();
 }
 

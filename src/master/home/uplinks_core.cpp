@@ -106,10 +106,14 @@ void UplinksCore::drop(Time now, SessionId id, UplinkEffects& effects) {
   effects.closes.push_back(id);
 }
 
+bool UplinksCore::has_output() const {
+  return std::ranges::any_of(uplinks_, [](const auto& one) { return one.second.has_output(); });
+}
+
 std::vector<runtime::SessionId> UplinksCore::with_output() const {
   std::vector<SessionId> ids;
   for (const auto& [id, uplink] : uplinks_) {
-    if (uplink.is_heartbeat_due || uplink.queues.has_output()) ids.push_back(id);
+    if (uplink.has_output()) ids.push_back(id);
   }
   return ids;
 }

@@ -48,6 +48,7 @@ class UplinksCore {
   void on_open(Time now, SessionId uplink, runtime::PeerIdentity, bool is_private, UplinkEffects&);
   void on_batch(Time now, SessionId uplink, const wire::UplinkBatch&, UplinkEffects&);
   void drop(Time now, SessionId uplink, UplinkEffects&);  // Also for one that the peer has closed.
+  bool has_output() const;
   std::vector<SessionId> with_output() const;
   // `own_agents` is the number of agents whose home is this master.
   wire::UplinkBatch take_batch(Time now, SessionId uplink, std::size_t own_agents);
@@ -78,6 +79,8 @@ class UplinksCore {
     Multiplexer queues{};
     std::map<wire::HomeChannel, Channel> channels{};
     wire::HomeChannel last_invited{};  // A home opens its channels in ascending order.
+
+    bool has_output() const { return is_heartbeat_due || queues.has_output(); }
   };
   struct Route {
     SessionId uplink;
