@@ -22,6 +22,7 @@
 #include "runtime/net/name_lookups.hpp"
 #include "runtime/net/sessions/dialing.hpp"
 #include "runtime/net/sessions/handshake_queue.hpp"
+#include "runtime/net/sessions/socket_backlog.hpp"
 #include "runtime/net/tls/tls_context.hpp"
 #include "runtime/transport.hpp"
 
@@ -137,6 +138,7 @@ class SessionContext {
   std::vector<char> plain_buffer;  // Decrypted data of the current read; empty without TLS.
   std::string cipher_spare;        // Memory for encrypted data that is not sent yet.
   std::vector<Bytes> payloads;     // The messages of the current read; kept to reuse its memory.
+  SocketBacklog backlog{io};
 
  private:
   void look_at_acks();

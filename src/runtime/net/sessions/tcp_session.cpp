@@ -207,8 +207,14 @@ void TcpSession::note_address(bool has_worked) {
   dialing_.reset();
 }
 
+bool TcpSession::uses_backlog() const {
+  return context_.counters.sessions.get() >= SocketBacklog::sessions_min && state_ == State::open &&
+         !is_busy_lane() && lane_ != runtime::Lane::uplink && peer().members.empty();
+}
+
 void TcpSession::wait_readable() {
   auto read = [self = shared_from_this()](const asio::error_code&) {
+    if (self->uses_backlog()) return self->context_.backlog.read_later(self);
     if (self->state_ != State::greeting || !self->tls_) return self->on_readable();
     self->queue_handshake_step();
   };

@@ -52,6 +52,8 @@ class TcpSession : public std::enable_shared_from_this<TcpSession> {
 
   // Writes queued data until the socket accepts no more. Calls no handler.
   void flush();
+  void on_readable();
+  bool uses_backlog() const;  // True if its reads and writes give way to those of members.
 
   // Returns true if no sent data waits for an acknowledgement. Ends the session if the peer's
   // machine has been silent for too long.
@@ -89,7 +91,6 @@ class TcpSession : public std::enable_shared_from_this<TcpSession> {
 
   // Reading.
   void wait_readable();
-  void on_readable();
   void on_bytes(ByteView);
   void on_preamble(const wire::Preamble&);
   void on_frames(ByteView);
