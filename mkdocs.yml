@@ -128,5 +128,5 @@ nav:
       - Testing: internals/testing.md
       - Making a release: internals/releasing.md
       - Protocols and formats: PROTOCOL.md
-      - Journal format: internals/journal.md
+      - The journal: internals/journal.md
       - Design decisions: adr/README.md
