@@ -18,6 +18,8 @@ namespace {
 
 // While losses are suspended, each check reads about so many tasks of silent agents.
 constexpr std::size_t silent_tasks_read_max = 10'000;
+// Closing a session visits all tasks of its agent, so each check closes only this many.
+constexpr std::size_t silent_drops_max = 256;
 
 LossCause late_agent(const AgentId& id) {
   return {reason_agent_lost, "agent " + id.value() + " did not come back in time"};
@@ -58,7 +60,8 @@ void Agents::take_census(Timestamp at) {
   } else {
     parts_.logger.info("silent agents are declared unreachable again", "silent", census.silent);
   }
-  for (const auto& [id, link] : agents_) parts_.activity.on_agent(id);
+  // Like a new load, this changes only the agents' rows. Discovery must not visit all tasks for it.
+  for (const auto& [id, link] : agents_) parts_.activity.on_load(id);
 }
 
 void Agents::check_silence(Timestamp at, Effects& effects) {
@@ -74,7 +77,7 @@ void Agents::check_silence(Timestamp at, Effects& effects) {
     }
     const bool is_overdue = link.heard + parts_.options.agent_timeout <= at.now;
     if (link.session && is_overdue) {
-      silent.push_back(link.session);
+      if (silent.size() < silent_drops_max) silent.push_back(link.session);
     } else if (link.reconciled) {
       effects.send(link.session, wire::AgentMessage(wire::AgentPing{}));
     }

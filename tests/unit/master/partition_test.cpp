@@ -2,6 +2,7 @@
 #include "api/model/task_ends.hpp"
 #include "master/handover.hpp"
 #include "master/loss_policy.hpp"
+#include "master/parts/activity.hpp"
 #include "tests/unit/master/world.hpp"
 
 namespace cluster::master::test {
@@ -64,6 +65,25 @@ TEST_CASE("no agent is lost while none answers, but frameworks hear of it in the
   CHECK(world.unreachable() == 0);
   CHECK(world.task().state == TaskState::lost);
   CHECK(world.heard<wire::KillAgentTask>(world.connect(world.original)).size() == 1);
+}
+
+TEST_CASE("a partition never makes discovery visit the tasks of all agents at once",
+          "[master][partition]") {
+  std::size_t visited = 0;
+  Fleet world;
+  for (int i = 0; i < 299; ++i) world.agent("b" + std::to_string(i));
+  world.core->activity().observe(
+      [&](const LiveChange& change) { visited += change.agent && !change.is_load ? 1 : 0; });
+
+  std::size_t total = 0;
+  for (int second = 0; second < 30; ++second) {
+    world.pass(1s);
+    CHECK(visited <= 256);
+    total += std::exchange(visited, 0);
+  }
+
+  CHECK(total == 300);
+  CHECK_THAT(world.problem(), Catch::Contains("not replaced while no agent answers"));
 }
 
 TEST_CASE("a move to another home rescinds no offer", "[master][home]") {
