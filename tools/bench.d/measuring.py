@@ -15,7 +15,7 @@ import mixed_load
 import programs
 from records import Failure, Record, median_figures, median_run, parse
 
-SECONDS_MAX = 900
+SECONDS_MAX = 3600
 HEADLINE_RUNS = 3
 
 
