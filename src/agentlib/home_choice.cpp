@@ -11,6 +11,7 @@ namespace {
 // handshake does not add to the work of a failover.
 constexpr int lost_standby_factor = 12;
 constexpr int better_standby_factor = 36;
+constexpr int takeover_factor = 3;
 constexpr int standby_silence_factor = 3 * wire::standby_interval_factor;
 
 void close_connection(HomeChoice::Connection& connection, ChoiceEffects& effects) {
@@ -240,7 +241,10 @@ Time HomeChoice::deadline() const {
 // No other master can help with a slow leader, so `MasterLink` decides about that one.
 Time HomeChoice::home_silent_at() const {
   if (!home_.status.master || (is_linked() && home_.status.leads())) return time_never;
-  return home_.heard_at + home_.status.silence_max;
+  // While neither master has a leader, the home may be silent because it takes over.
+  const bool is_election =
+      !home_.status.is_ready() && standby_.session && !standby_.status.is_ready();
+  return home_.heard_at + home_.status.silence_max * (is_election ? takeover_factor : 1);
 }
 
 Time HomeChoice::standby_silent_at() const {

@@ -12,7 +12,8 @@ namespace {
 
 using AgentInput = UplinkEffects::Event;
 
-constexpr Duration taking_max = std::chrono::milliseconds(5);
+constexpr Duration taking_min = std::chrono::milliseconds(5);
+constexpr Duration taking_max = std::chrono::milliseconds(40);
 constexpr std::size_t arrived_bytes_max = 256U << 20;
 // The rest waits in the queues of the channels, so the transport never closes an uplink as full.
 constexpr std::size_t uplink_queue_max = 1U << 20;
@@ -304,10 +305,11 @@ void AgentSessions::enqueue(UplinkEffects::Event event) {
 // register at a new leader, that takes seconds, in which this thread must hear the other masters
 // and send its heartbeats.
 void AgentSessions::take_later() {
-  host_.post(lifeline_.guard([this] {
-    const Time until = host_.now() + taking_max;
+  host_.post(lifeline_.guard([this, posted_at = host_.now()] {
+    // Agents get as much time as other work has taken, or a busy leader would think them silent.
+    const Time until = host_.now() + std::clamp(host_.now() - posted_at, taking_min, taking_max);
     while (!inbox_.empty() && host_.now() < until) owner_.run(inbox_.take());
-    if (!inbox_.admits_agents()) host_.transport().defer_agents(4 * taking_max);
+    if (!inbox_.admits_agents()) host_.transport().defer_agents(4 * taking_min);
     invite();
     is_taking_ = !inbox_.empty();
     if (is_taking_) take_later();

@@ -268,6 +268,9 @@ void HomeCore::shed(Time now, HomeEffects& effects) {
   const std::uint64_t kept = uplink_.share + uplink_.share / 8 + surplus_max;
   if (uplink_.term == 0 || agents() <= kept) return;
   if (now < uplink_.ready_at + options_.silence_max() * shedding_delay_factor) return;
+  // A slow leader may need longer than that to invite all agents.
+  const auto waits = [](const auto& one) { return one.second.state == State::waiting; };
+  if (std::cmp_greater(std::ranges::count_if(connections_, waits), moves_per_tick)) return;
   std::uint64_t left = std::min<std::uint64_t>(agents() - kept, moves_per_tick);
   auto next = connections_.upper_bound(last_shed_);
   for (; next != connections_.end() && left > 0; ++next) {

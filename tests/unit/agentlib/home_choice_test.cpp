@@ -128,6 +128,15 @@ TEST_CASE_METHOD(Settled, "an agent dials again if home and standby are silent",
   CHECK_FALSE(choice.use_standby(now, effects));
 }
 
+TEST_CASE_METHOD(Settled, "an agent waits longer for a home that may be taking over", "[home]") {
+  hear(2, 0, Notice::hold);
+  hear(3, 0);
+
+  CHECK_FALSE(pass(7s).closed);
+  CHECK(home() == 2);
+  CHECK(pass(1s).closed);
+}
+
 TEST_CASE_METHOD(Settled, "an agent leaves two masters that are cut off", "[home]") {
   hear(2, 0, Notice::hold);
   hear(3, 0);

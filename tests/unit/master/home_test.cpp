@@ -272,6 +272,8 @@ TEST_CASE_METHOD(Pair, "a home sheds only its surplus, and not soon after an ele
 
   CHECK(moves_after(20s) == 0);
   CHECK(moves_after(20s) == std::min(surplus, HomeCore::moves_per_tick));
+  for (std::uint64_t id = 1000; id < 1020; ++id) REQUIRE(home.adopt(now, SessionId(id), {}, down));
+  CHECK(moves_after(1s) == 0);  // These agents still wait for their invitations.
 }
 
 }  // namespace
