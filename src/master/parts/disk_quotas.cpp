@@ -26,6 +26,16 @@ using registry::working_bytes;
 // Two backups and a draft of all volumes of a role must fit.
 constexpr double backups_per_disk_limit = 3;
 
+constexpr double no_disk_limit = std::numeric_limits<double>::infinity();
+
+// Returns the role's own limit in bytes, even if it is not enforced.
+double configured_disk_limit(const ClusterState& state, const std::string& role) {
+  const RoleRecord* record = state.roles().get(role);
+  if (record == nullptr) return no_disk_limit;
+  const auto disk = record->limit.find("disk");
+  return disk == record->limit.end() ? no_disk_limit : disk->second.to_double() * (1 << 20);
+}
+
 // Returns the roles of the copies that a restore has replaced, as long as their agent does not know
 // that.
 std::set<std::string> roles_of_unmarked_copies(const ClusterState& state,
@@ -318,19 +328,15 @@ StoredData DiskQuotas::stored_by(const std::string& role) const {
 }
 
 double DiskQuotas::limit_of(const std::string& role) const {
-  const RoleRecord* record = parts_.state.roles().get(role);
-  if (record == nullptr || !record->limit.contains("disk") || !stored_by(role).is_enforced)
-    return std::numeric_limits<double>::infinity();
-  return record->limit.at("disk").to_double() * (1 << 20);
+  const double limit = configured_disk_limit(parts_.state, role);
+  if (std::isfinite(limit) && !stored_by(role).is_enforced) return no_disk_limit;
+  return limit;
 }
 
 bool DiskQuotas::is_clearly_within(const std::string& role) const {
   const auto total = totals_.find(role);
-  const RoleRecord* record = parts_.state.roles().get(role);
-  if (total == totals_.end() || record == nullptr) return true;
-  const auto disk = record->limit.find("disk");
-  if (disk == record->limit.end()) return true;
-  const double limit = disk->second.to_double() * (1 << 20);
+  if (total == totals_.end()) return true;
+  const double limit = configured_disk_limit(parts_.state, role);
   return working_bytes(total->second, limit) <= limit &&
          static_cast<double>(total->second.set_aside_bytes) <= limit;
 }
