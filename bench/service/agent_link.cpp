@@ -61,6 +61,7 @@ void AgentLink::on_message(const Bytes& bytes) {
 void AgentLink::on_alarm() {
   wakes_at_ = time_never;
   agentlib::Effects effects;
+  link_.keep_until(connection_.trusted_until());
   link_.on_time(host_.now(), effects);
   perform(effects);
 }

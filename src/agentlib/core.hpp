@@ -53,6 +53,7 @@ class AgentCore {
   void on_link_close(const Timestamp&, LinkId, const Error& why, Effects&);
   // The link has ended, and `home` will open the one that this returns.
   LinkId on_link_hold(const Timestamp&, LinkId, const Endpoint& home, const Error& why);
+  void keep_link_until(Time until) { link_.keep_until(until); }
   void on_message(const Timestamp&, LinkId, const wire::AgentMessage&, Effects&);
   void on_oom_kills(const Timestamp&, const TaskKey&, std::uint32_t count, Effects&);
   void on_extra_ports(const TaskKey& key, const std::string& ports) {

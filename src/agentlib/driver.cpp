@@ -19,6 +19,7 @@ AgentDriver::AgentDriver(runtime::Host& host, Launcher& launcher, Prober& prober
       committer_(make_committer()),
       alarm_(host.make_alarm([this] {
         if (pause_) return reload();
+        core_.keep_link_until(connection_.trusted_until());
         feed([this](const Timestamp& at, Effects& effects) { core_.on_time(at, effects); });
       })),
       executors_(host),

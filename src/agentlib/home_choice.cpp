@@ -238,6 +238,11 @@ Time HomeChoice::deadline() const {
       {home_silent_at(), standby_silent_at(), candidate_silent_at(), switch_at(), search_at()});
 }
 
+// This is a little after `home_silent_at`, because a switch keeps the connection.
+Time HomeChoice::trusted_until() const {
+  return home_.status.master ? home_.heard_at + home_.status.silence_max * 5 / 4 : Time::min();
+}
+
 // No other master can help with a slow leader, so `MasterLink` decides about that one.
 Time HomeChoice::home_silent_at() const {
   if (!home_.status.master || (is_linked() && home_.status.leads())) return time_never;

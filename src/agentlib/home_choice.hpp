@@ -58,6 +58,9 @@ class HomeChoice {
   void on_close(Time now, SessionId, const Error& why, ChoiceEffects&);
   void on_time(Time now, Time resumed_at, ChoiceEffects&);
   Time deadline() const;
+  // The agent should not hang up before then. While the home is heard, it watches the leader, and
+  // the leader ends stuck sessions; a new connection would only add to a slow leader's work.
+  Time trusted_until() const;
 
   bool is_linked() const { return state_ == State::linked || state_ == State::registered; }
   const Connection& home() const { return home_; }

@@ -111,6 +111,7 @@ void MasterConnection::close_all() {
 const Endpoint& MasterConnection::home() const { return impl_->choice.home().master; }
 std::optional<Endpoint> MasterConnection::leader() const { return impl_->leader(); }
 bool MasterConnection::is_moving() const { return impl_->choice.home().is_proven; }
+Time MasterConnection::trusted_until() const { return impl_->choice.trusted_until(); }
 
 Metrics MasterConnection::metrics() const {
   return {gauge("cluster_agent_home", "The id of this agent's home master; 0: it has none.",

@@ -41,6 +41,7 @@ class MasterConnection {
   const Endpoint& home() const;
   std::optional<Endpoint> leader() const;  // None if the home leads, or knows no leader.
   bool is_moving() const;                  // See `wire::RegisterAgentRequest`.
+  Time trusted_until() const;              // See `HomeChoice`.
   Metrics metrics() const;
 
  private:

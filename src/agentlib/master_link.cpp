@@ -8,7 +8,7 @@ namespace cluster::agentlib {
 namespace {
 
 constexpr int silent_pings_max = 5;
-// The home is watched meanwhile, and a new leader may have thousands of agents to invite first.
+// A home that takes over may be silent for a while, and `HomeChoice` watches it meanwhile.
 constexpr int held_timeouts_max = 6;
 // A refusal needs a person to act; frequent retries would only fill logs.
 constexpr Duration refused_pause = std::chrono::seconds(5);
@@ -94,6 +94,10 @@ void MasterLink::on_outdated(Time now, Effects& effects) {
 
 void MasterLink::on_heard(Time now) {
   if (state_ == State::registered) deadline_ = now + silence_max_;
+}
+
+void MasterLink::keep_until(Time until) {
+  if (link_ && state_ != State::dialing) deadline_ = std::max(deadline_, until);
 }
 
 void MasterLink::on_time(Time now, Effects& effects) {

@@ -34,6 +34,8 @@ class MasterLink {
   // The master leads an earlier term than one that this agent has served.
   void on_outdated(Time now, Effects&);
   void on_heard(Time now);  // Called for every message from the master.
+  // Keeps an open link at least until then, however slow the leader is.
+  void keep_until(Time);
   void on_time(Time now, Effects&);
   void quit(Effects&);  // Ends the link for good.
   void set_masters(const std::vector<Endpoint>& masters) { finder_.set_candidates(masters); }

@@ -37,12 +37,14 @@ void HomeCore::on_tick(Time now, Time resumed_at, HomeEffects& effects) {
   dismiss_overdue(now, effects);
   dial_if_needed(now, effects);
   if (!can_serve(now) && uplink_.term == 0) return;
+  const Duration patience = options_.patience(connections_.size());
   for (const auto& [id, connection] : connections_) {
     const bool is_carried = connection.state == State::waiting || connection.state == State::linked;
     // The leader's pings usually come a little sooner, and make this notice unnecessary.
-    const Duration interval =
-        is_carried ? silence_max * 9 / 20 : silence_max * wire::standby_interval_factor;
-    if (connection.sent_at + interval <= now) notify(now, id, NoticeKind::status, effects);
+    const Duration interval = is_carried ? std::max(silence_max * 9 / 20, patience / 3)
+                                         : patience * wire::standby_interval_factor;
+    if (connection.sent_at + interval <= now || connection.patience != patience)
+      notify(now, id, NoticeKind::status, effects);
   }
   shed(now, effects);
 }
@@ -191,16 +193,17 @@ wire::HomeStatus HomeCore::status() const {
           .leader = is_ready ? uplink_.leader : view_.leader,
           .leader_endpoint = is_ready ? uplink_.endpoint : view_.leader_endpoint,
           .term = is_ready ? uplink_.term : view_.own_term,
-          .silence_max = options_.silence_max(),
+          .silence_max = options_.patience(connections_.size()),
           .is_full = view_.own_term != 0 || agents() > uplink_.share,
           .cluster = options_.cluster};
 }
 
 void HomeCore::notify(Time now, SessionId id, NoticeKind kind, HomeEffects& effects) {
   Connection& connection = connections_.at(id);
+  const wire::HomeNotice notice{kind, connection.channel, status()};
   connection.sent_at = now;
-  effects.sends.emplace_back(id,
-                             wire::encode(wire::HomeNotice{kind, connection.channel, status()}));
+  connection.patience = notice.status.silence_max;
+  effects.sends.emplace_back(id, wire::encode(notice));
 }
 
 void HomeCore::hold(Time now, SessionId id, HomeEffects& effects) {
@@ -251,10 +254,12 @@ void HomeCore::drop_uplink(Time now, HomeEffects& effects) {
 void HomeCore::dismiss_overdue(Time now, HomeEffects& effects) {
   if (uplink_.term != 0) return;
   const bool serves = can_serve(now);
+  const Duration hold_max = options_.hold_max(connections_.size());
   std::vector<SessionId> overdue;
   for (const auto& [id, connection] : connections_) {
-    const bool is_late =
-        connection.state == State::waiting && connection.waits_since + options_.hold_max() <= now;
+    // Each dismissal costs a handshake, so few agents must have left if a leader appears after all.
+    const bool is_late = connection.state == State::waiting && overdue.size() < moves_per_tick &&
+                         connection.waits_since + hold_max <= now;
     if (is_late || (!serves && connection.state != State::direct)) overdue.push_back(id);
   }
   for (const SessionId id : overdue) {

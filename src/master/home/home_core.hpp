@@ -65,6 +65,7 @@ class HomeCore {
     wire::HomeChannel channel{};  // Set while it waits or is linked, if the uplink is ready.
     Time waits_since{};
     Time sent_at = Time::min();
+    Duration patience{};  // That of the last notice.
   };
   struct Uplink {
     NodeId leader{};  // 0: there is no uplink.

@@ -25,11 +25,19 @@ struct HomeOptions {
     const Duration longest = std::max<Duration>(ping_interval, std::chrono::seconds(1)) * 5 / 2;
     return std::clamp<Duration>(agent_timeout / 3, std::chrono::milliseconds(500), longest);
   }
+  // Agents wait for a silent home for so long. A round over thousands of sockets can take seconds
+  // on a busy machine, and agents that left meanwhile would only add to the load.
+  Duration patience(std::size_t connections) const {
+    const auto factor =
+        static_cast<Duration::rep>(std::min<std::size_t>(connections / 1000, 2)) + 1;
+    return std::max(silence_max(), std::min(silence_max() * factor, agent_timeout / 2));
+  }
   Duration heartbeat_interval() const { return silence_max() / 4; }  // That of uplinks.
   Duration tick_interval() const { return silence_max() / 8; }
   // A home without a leader keeps its agents for so long.
-  Duration hold_max() const {
-    return std::clamp<Duration>(agent_timeout * 2 / 3, std::chrono::seconds(2), silence_max() * 4);
+  Duration hold_max(std::size_t connections) const {
+    return std::clamp<Duration>(agent_timeout * 2 / 3, std::chrono::seconds(2), silence_max() * 4) +
+           (patience(connections) - silence_max()) * 4;
   }
 };
 

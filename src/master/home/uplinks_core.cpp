@@ -33,9 +33,10 @@ void UplinksCore::on_tick(Time now, Time resumed_at, UplinkEffects& effects) {
       uplink.is_heartbeat_due = true;
   }
   for (const SessionId id : silent) drop(now, id, effects);
-  // Agents that do not answer must not keep the others waiting.
-  std::erase_if(invited_,
-                [&](const auto& one) { return one.second + options_.tick_interval() <= now; });
+  // Agents that do not answer must not keep the others waiting, but slow answers set the pace.
+  const Duration wait =
+      std::clamp(2 * answer_time_, options_.tick_interval(), options_.silence_max());
+  std::erase_if(invited_, [&](const auto& one) { return one.second + wait <= now; });
   for (; !closing_.empty() && closing_.front().first <= now; closing_.pop_front())
     effects.events.push_back({.kind = CarriedKind::close, .session = closing_.front().second});
 }
@@ -77,6 +78,8 @@ void UplinksCore::on_record(Time now, Uplink& uplink, const wire::UplinkRecord& 
   const auto joined = uplink.queues.join(record);
   if (!joined) return abort(uplink, record.channel, effects);
   if (const std::optional<Bytes>& whole = *joined) {
+    if (const Time at = std::exchange(found->second.invited_at, time_never); at != time_never)
+      answer_time_ = now - at;
     invited_.erase(session);
     effects.events.push_back({.kind = CarriedKind::message, .session = session, .message = *whole});
   }
@@ -145,6 +148,7 @@ void UplinksCore::invite(Time now, UplinkEffects& effects) {
       const SessionId session(++last_session_);
       uplink.last_invited = next->first;
       next->second.session = session;
+      next->second.invited_at = now;
       routes_.emplace(session, Route{id, next->first});
       invited_.emplace(session, now);
       uplink.queues.add({.kind = UplinkKind::invite, .channel = next->first});

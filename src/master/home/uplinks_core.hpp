@@ -67,7 +67,8 @@ class UplinksCore {
  private:
   struct Channel {
     wire::AgentOrigin origin{};
-    SessionId session{};  // 0: it waits for its invitation.
+    SessionId session{};           // 0: it waits for its invitation.
+    Time invited_at = time_never;  // Set until the agent answers.
   };
   struct Uplink {
     runtime::PeerIdentity peer{};
@@ -97,6 +98,7 @@ class UplinksCore {
   std::map<SessionId, Uplink> uplinks_;
   std::unordered_map<SessionId, Route> routes_;
   std::map<SessionId, Time> invited_;  // These have not answered since then.
+  Duration answer_time_{};             // How long the last answer to an invitation took.
   std::deque<std::pair<Time, SessionId>> closing_;
   std::uint64_t last_session_ = first_carried_session;
 };

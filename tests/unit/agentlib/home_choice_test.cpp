@@ -1,5 +1,6 @@
 #include "agentlib/home_choice.hpp"
 
+#include "agentlib/master_link.hpp"
 #include "api/wire/agent_messages.hpp"
 #include "tests/catch.hpp"
 
@@ -135,6 +136,29 @@ TEST_CASE_METHOD(Settled, "an agent waits longer for a home that may be taking o
   CHECK_FALSE(pass(7s).closed);
   CHECK(home() == 2);
   CHECK(pass(1s).closed);
+}
+
+TEST_CASE_METHOD(Settled, "an agent does not hang up on its home for a slow leader", "[home]") {
+  MasterLink link({.masters = {address(2)}}, now);
+  const auto acts = [&] {
+    Effects actions;
+    link.keep_until(choice.trusted_until());
+    link.on_time(now, actions);
+    return !actions.now.empty();
+  };
+  REQUIRE(acts());  // It dials.
+  REQUIRE(link.on_open(now, link.link()));
+  SECTION("that does not invite it") { link.on_hold(now, link.link(), address(2)); }
+  SECTION("that does not register it") {}
+  SECTION("that does not ping it") { link.on_registered(now, 1s); }
+
+  for (const Time end = now + 2min; now < end; now += 1s) {
+    REQUIRE_FALSE(acts());
+    hear(2, 7);
+  }
+
+  now += 3s;
+  CHECK(acts());
 }
 
 TEST_CASE_METHOD(Settled, "an agent leaves two masters that are cut off", "[home]") {

@@ -234,6 +234,32 @@ TEST_CASE_METHOD(Pair, "invitations are paced, and silent agents do not block th
   CHECK(at_leader().size() == 9);
 }
 
+TEST_CASE_METHOD(Pair, "slow answers slow the invitations", "[home]") {
+  join(one);
+  pass(1s);
+  home.on_message(now, one, Bytes("late"), down);
+  REQUIRE(at_leader() == Texts{"late"});
+  for (std::uint64_t id = 2; id < 900; ++id) home.adopt(now, SessionId(id), origin, down);
+
+  pass(1500ms);
+  CHECK(at_leader().size() == UplinksCore::invitations_max);
+  pass(1s);
+  CHECK(at_leader().size() == UplinksCore::invitations_max);
+}
+
+TEST_CASE_METHOD(Pair, "a crowded home asks for patience, and dismisses slowly", "[home]") {
+  join(one);
+  for (std::uint64_t id = 2; id <= 2500; ++id) home.adopt(now, SessionId(id), origin, down);
+  REQUIRE(notices(one, Notice::status).back().status.silence_max == 2500ms);
+
+  pass(100ms);
+  CHECK(notices(one, Notice::status).back().status.silence_max == 7500ms);
+
+  home.on_uplink_close(now, Errc::closed, down);
+  pass(30s, false);
+  CHECK(down.closes.size() == HomeCore::moves_per_tick);
+}
+
 TEST_CASE_METHOD(Pair, "a huge agent neither delays nor disconnects another", "[home]") {
   const SessionId session = join(one).session;
   join(two);
