@@ -53,6 +53,8 @@ class Client::Impl final : public runtime::SessionHandler {
     std::vector<SessionId> left;
     for (auto& [id, request] : requests_) {
       const bool is_there = request.session && request.is_at_home && request.at == home_;
+      // The home's machine may have restarted without closing the connection.
+      if (Link* link = is_there ? find(request.session) : nullptr) ping(*link);
       if (is_there || !prefers_home(request.body) || !may_go_home(request)) continue;
       if (request.session) left.push_back(request.session);
       request.skips_home = false;
@@ -107,6 +109,7 @@ class Client::Impl final : public runtime::SessionHandler {
     auto at = requests_.find(message->id);
     // The request timed out, or this is the response to a ping.
     if (at == requests_.end()) return;
+    if (at->second.left_at == session) at->second.left_at = {};
     if (at->second.session == session) {
       return respond(at->first, at->second, std::move(message->body));
     }
@@ -140,12 +143,14 @@ class Client::Impl final : public runtime::SessionHandler {
     Time deadline;
     Endpoint at;        // Where it was sent last.
     SessionId session;  // None while it waits for its next attempt.
+    SessionId left_at;  // This one seemed to hang, and still has the request.
     Time attempt_ends = time_never;
     Time check_at = time_never;  // When to check whether the peer hangs.
     Time retry_at = time_never;
     std::string last_problem;
     Errc last_failure = Errc::no_leader;
     int pauses = 0;
+    bool is_extended = false;     // An attempt has been given more time.
     bool is_at_home = false;      // Its last attempt went to the home.
     bool skips_home = false;      // The home is tried only after another master has failed.
     bool is_distrusted = false;   // Its last attempt has failed because of a certificate.
@@ -178,7 +183,8 @@ class Client::Impl final : public runtime::SessionHandler {
         request.only || (request.is_at_home && has_others)
             ? time_never
             : host_.now() + attempt_of(request.body, request.deadline - host_.now());
-    request.check_at = has_others ? host_.now() + silence_of(request.body) : time_never;
+    request.check_at =
+        has_others ? host_.now() + silence_of(request.body, request.is_at_home) : time_never;
     const AgentTarget to = gate_ ? AgentTarget{{}, *gate_} : AgentTarget{request.agent, request.at};
     auto at = links_.find(to);
     if (at == links_.end()) at = links_.emplace(to, dial(to, request.body)).first;
@@ -188,7 +194,7 @@ class Client::Impl final : public runtime::SessionHandler {
 
   bool may_go_home(const Request& request) const {
     return home_ && !request.only && !gate_ && is_served_by_home(request.body) &&
-           may_respond(*home_, agent_patience);
+           may_respond(*home_, patience_of(request.body, true));
   }
 
   Link dial(const AgentTarget& to, const wire::AdminBody& request) {
@@ -223,6 +229,22 @@ class Client::Impl final : public runtime::SessionHandler {
     link.awaited_since = time_never;
   }
 
+  void ping(Link& link) {
+    if (link.awaited_since != time_never) return;
+    link.awaited_since = host_.now();
+    const wire::AdminMessage message{.id = 0, .body = wire::GetStatus{}, .knows_projects = true};
+    host_.transport().send(link.session, wire::encode(message));
+  }
+
+  // Repeating a slow read would cost a busy master a handshake and the same work again.
+  void extend_attempt(Request& request) {
+    const Link* link = find(request.session);
+    const bool is_alive = link != nullptr && request.check_at != time_never &&
+                          !hangs(*link, patience_of(request.body, request.is_at_home));
+    if (!is_alive || std::exchange(request.is_extended, true)) return;
+    request.attempt_ends += extension_of(request.body, request.deadline - request.attempt_ends);
+  }
+
   // A slow response is awaited while the peer's process lives. A process that hangs does not close
   // its connection, so the request is also sent to another master, and the first response counts.
   void check_peer(std::uint64_t id) {
@@ -230,8 +252,7 @@ class Client::Impl final : public runtime::SessionHandler {
     request.check_at = host_.now() + silence_max;
     Link* link = find(request.session);
     if (link == nullptr) return;
-    const Duration patience =
-        request.is_at_home || is_agent_discovery(request.body) ? agent_patience : silence_max;
+    const Duration patience = patience_of(request.body, request.is_at_home);
     if (hangs(*link, patience)) {
       const auto& masters = finder_.candidates();
       const bool has_other = std::any_of(masters.begin(), masters.end(),
@@ -240,14 +261,11 @@ class Client::Impl final : public runtime::SessionHandler {
       request.last_problem = to_string(request.at) + " does not answer";
       finder_.on_failure(request.at);
       request.skips_home = request.is_at_home;
+      if (request.is_sent) request.left_at = request.session;
       return attempt(id);
     }
-    const Time quiet_at = link->heard_at + silence_of(request.body);
-    if (link->awaited_since == time_never && quiet_at <= host_.now()) {
-      link->awaited_since = host_.now();
-      const wire::AdminMessage ping{.id = 0, .body = wire::GetStatus{}, .knows_projects = true};
-      host_.transport().send(link->session, wire::encode(ping));
-    }
+    const Time quiet_at = link->heard_at + silence_of(request.body, request.is_at_home);
+    if (quiet_at <= host_.now()) ping(*link);
     const bool is_awaited = link->awaited_since != time_never;
     request.check_at = is_awaited ? link->awaited_since + patience : quiet_at;
   }
@@ -276,6 +294,7 @@ class Client::Impl final : public runtime::SessionHandler {
       message.at_agent = request.agent;
     }
     request.is_sent = true;
+    if (request.session == request.left_at) return;
     if (link.agent)
       return link.agent->send(wire::encode(message), wire::is_read_only(request.body));
     host_.transport().send(request.session, wire::encode(message));
@@ -287,14 +306,15 @@ class Client::Impl final : public runtime::SessionHandler {
     if (auto* redirect = body.get_if<wire::AdminRedirect>()) {
       request.last_problem = to_string(request.at) + " does not lead";
       if (request.only) return retry(request, retry_pause);
-      return retry(request, finder_.on_redirect(request.at, redirect->leader));
+      return retry(request, finder_.on_redirect(request.at, redirect->leader), !redirect->leader);
     }
     if (auto* failure = body.get_if<wire::Failure>()) {
       if (!request.only && is_transient(failure->error.code)) {
         request.last_problem = problem_of(failure->error);
         request.last_failure = failure->error.code;
         request.may_be_applied |= failure->error.outcome == Outcome::maybe;
-        return retry(request, finder_.on_failure(request.at));
+        return retry(request, finder_.on_failure(request.at),
+                     failure->error.code == Errc::overloaded);
       }
       return finish(id, std::move(failure->error));
     }
@@ -309,9 +329,12 @@ class Client::Impl final : public runtime::SessionHandler {
     node.mapped().promise.complete(std::move(result));
   }
 
-  void retry(Request& request, Duration pause) {
+  // Discovery stays at a home that is overloaded or awaits an election (`is_busy`). The agent names
+  // another home if that one is better.
+  void retry(Request& request, Duration pause, bool is_busy = false) {
     request.session = {};
-    if (pause > Duration::zero()) request.skips_home = request.is_at_home;
+    const bool stays = is_busy && is_agent_discovery(request.body);
+    if (pause > Duration::zero()) request.skips_home = request.is_at_home && !stays;
     request.attempt_ends = request.check_at = time_never;
     if (is_agent_discovery(request.body) && pause > Duration::zero())
       pause *= 1 << std::min(request.pauses++ / 2, agent_pause_doublings_max);
@@ -336,7 +359,7 @@ class Client::Impl final : public runtime::SessionHandler {
         const bool awaits_home =
             request.is_at_home && request.is_sent && finder_.candidates().size() > 1;
         if (awaits_home) request.pauses = 0;
-        retry(request, awaits_home ? home_switch_max : pause);
+        retry(request, awaits_home ? home_switch_max : pause, why.code == Errc::overloaded);
       }
     }
     for (auto id : failed) {
@@ -365,6 +388,7 @@ class Client::Impl final : public runtime::SessionHandler {
     std::vector<SessionId> silent;
     std::vector<std::uint64_t> late, again, quiet;
     for (auto& [id, request] : requests_) {
+      if (request.attempt_ends <= now) extend_attempt(request);
       if (request.deadline <= now || request.cancel.stop_requested()) {
         late.push_back(id);
       } else if (request.attempt_ends <= now) {

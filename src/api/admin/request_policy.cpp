@@ -21,6 +21,13 @@ namespace {
 constexpr Duration attempt_max = std::chrono::seconds(3);
 constexpr Duration attempt_min = std::chrono::milliseconds(500);
 constexpr Duration long_silence_max = std::chrono::seconds(2);  // If the request itself may wait.
+constexpr Duration extension_max = std::chrono::seconds(30);
+constexpr Duration agent_patience = std::chrono::seconds(3);
+// An agent watches its home on another connection, and names a new one if it hangs. So the pings of
+// discovery only have to find a connection that has died alone.
+constexpr Duration home_poll_silence_max = std::chrono::seconds(20);
+constexpr Duration home_probe_silence_max = std::chrono::seconds(4);
+constexpr Duration home_patience = std::chrono::seconds(10);
 
 // Returns how long a live peer may wait before it responds, beyond the time that any request may
 // take.
@@ -65,8 +72,22 @@ Duration attempt_of(const wire::AdminBody& request, Duration left) {
   return std::clamp<Duration>(left / 2, attempt_min, attempt_max + wire::forwarded_commit_max);
 }
 
-Duration silence_of(const wire::AdminBody& request) {
-  return wait_of(request) > Duration{} ? long_silence_max : silence_max;
+Duration extension_of(const wire::AdminBody& request, Duration left) {
+  // A follower answers these itself, and may be cut off from the leader.
+  if (request.is<wire::AskKeys, wire::GetMetrics>() || !wire::is_read_only(request)) return {};
+  return is_agent_discovery(request) ? left : std::min(left / 2, extension_max);
+}
+
+Duration silence_of(const wire::AdminBody& request, bool is_at_home) {
+  if (!is_agent_discovery(request))
+    return wait_of(request) > Duration{} ? long_silence_max : silence_max;
+  if (!is_at_home) return long_silence_max;
+  return requested_wait(request) > Duration{} ? home_poll_silence_max : home_probe_silence_max;
+}
+
+Duration patience_of(const wire::AdminBody& request, bool is_at_home) {
+  if (is_agent_discovery(request)) return is_at_home ? home_patience : agent_patience;
+  return is_at_home ? agent_patience : silence_max;
 }
 
 bool is_transient(Errc code) {

@@ -12,7 +12,6 @@ inline constexpr Duration silence_max = std::chrono::milliseconds(500);
 
 // Thousands of agents follow service discovery at once. If they repeated their requests as quickly
 // as a command does, they would keep a new or busy leader overloaded.
-inline constexpr Duration agent_patience = std::chrono::seconds(3);  // For the response to a ping.
 inline constexpr int agent_pause_doublings_max = 4;
 
 bool is_agent_discovery(const wire::AdminBody& request);
@@ -28,8 +27,11 @@ Result<void> check_request(const wire::AdminBody& request);
 // Returns how long to wait for one master. A master forwards a command to the leader; if little
 // time is left, half of it is kept for another master.
 Duration attempt_of(const wire::AdminBody& request, Duration left);
-// Returns how long a master may be silent before it is pinged.
-Duration silence_of(const wire::AdminBody& request);
+// Returns how much longer to wait after that for a master that answers pings.
+Duration extension_of(const wire::AdminBody& request, Duration left);
+// These return how long a master may be silent before it is pinged, and then take to respond.
+Duration silence_of(const wire::AdminBody& request, bool is_at_home);
+Duration patience_of(const wire::AdminBody& request, bool is_at_home);
 
 // True if the leader has changed or is about to change: a retry finds the new one.
 bool is_transient(Errc);

@@ -245,6 +245,52 @@ TEST_CASE("agents do not repeat a probe that a busy leader holds", "[node][admin
   CHECK(other.questions == 0);
 }
 
+TEST_CASE("a slow read is not repeated while its master answers pings", "[node][admin_client]") {
+  World world;
+  const Time held_until = world.host.now() + milliseconds(3600);
+  FakeMaster busy(world.host, [&](const auto& asked) -> std::optional<wire::AdminBody> {
+    if (!asked.template is<wire::GetStatus>()) return std::nullopt;
+    if (world.host.now() >= held_until) busy.answer_late(wire::Done{});
+    return wire::Done{};
+  });
+  admin::Client client(world.host, {busy.endpoint, deserted(world.host)});
+
+  CHECK(client.ask(wire::GetJobs{}, seconds(60)).get());
+
+  CHECK(busy.questions == 1);
+}
+
+TEST_CASE("a request that returns to a paused leader is not sent again", "[node][admin_client]") {
+  World world;
+  FakeMaster paused(world.host, [](const auto&) { return std::nullopt; });
+  FakeMaster follower(world.host, [&](const auto&) {
+    if (follower.questions == 2) paused.answer_late(wire::Done{});
+    return wire::AdminRedirect{paused.endpoint};
+  });
+  admin::Client client(world.host, {paused.endpoint, follower.endpoint});
+
+  CHECK(client.ask(question, seconds(60)).get());
+
+  CHECK(paused.questions == 1);
+}
+
+TEST_CASE("discovery stays at a home that is overloaded or awaits an election",
+          "[node][admin_client]") {
+  World world;
+  FakeMaster other(world.host, [](const auto&) { return wire::Done{}; });
+  FakeMaster home(world.host, [&](const auto&) -> wire::AdminBody {
+    if (home.questions == 1) return wire::AdminRedirect{};
+    if (home.questions == 2) return wire::Failure{Error{Errc::overloaded, "busy"}};
+    return wire::Done{};
+  });
+  admin::Client client(world.host, {other.endpoint});
+  client.set_home(home.endpoint);
+
+  CHECK(client.ask(wire::GetInstances{.agent = "a"}, seconds(60)).get());
+
+  CHECK(other.questions == 0);
+}
+
 TEST_CASE("only a change that a master has received may have been applied",
           "[node][admin_client]") {
   World world;
