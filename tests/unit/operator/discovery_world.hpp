@@ -161,17 +161,17 @@ struct DiscoveryWorld {
                       .replaces = known == nullptr ? 0 : known->revision});
   }
 
-  // Starts a job of kind `service` with one task on each of these agents.
+  // Starts a job with one task on each of these agents.
   void start(const std::string& name, const std::vector<std::uint32_t>& on,
-             const std::function<void(TaskSettings&)>& change = {}) {
+             const std::function<void(TaskSettings&)>& change = {},
+             JobKind kind = JobKind::service) {
     StageSpec stage{.name = "main", .instances = static_cast<std::uint32_t>(on.size())};
     stage.command.shell = "run";
     stage.resources.set("cpus", Scalar::whole(1));
     stage.settings.project = project_of_name(name);
     stage.settings.network.mode = NetworkMode::cluster;
     if (change) change(stage.settings);
-    apply(SubmitJob{
-        .job = {.id = JobId(name), .name = name, .kind = JobKind::service, .stages = {stage}}});
+    apply(SubmitJob{.job = {.id = JobId(name), .name = name, .kind = kind, .stages = {stage}}});
     for (std::uint32_t i = 0; i < on.size(); ++i) {
       TaskRecord task{.key = {jobs_framework(), TaskId(name + ".main." + std::to_string(i) + ".1")},
                       .agent = id_of(on[i]),

@@ -1,5 +1,7 @@
 // Tests how a follower answers agents in place of the leader. discovery_test.cpp adds random
 // faults.
+#include <list>
+
 #include "api/model/caller.hpp"
 #include "master/operator/mirror/home_requests.hpp"
 #include "tests/unit/operator/discovery_world.hpp"
@@ -108,6 +110,60 @@ TEST_CASE("a mirror that is cut off refuses, and serves again afterwards", "[ope
   world.homes[0].is_cut_off = false;
   world.run(1s);
   CHECK(world.knows(0, "shop~cache"));
+}
+
+TEST_CASE("a mirror keeps its agents while the leader is slow", "[operator][mirror]") {
+  MirroredWorld world;
+  world.homes[0].lag = 2 * home_hold_max;
+  world.start("shop~cache", {1});
+
+  world.run(5 * home_hold_max);
+
+  CHECK(world.knows(0, "shop~cache"));
+  CHECK(world.agents[0].failures == 0);
+}
+
+TEST_CASE("a crowded mirror defers the addresses of jobs, but neither removals nor barriers",
+          "[operator][mirror]") {
+  MirroredWorld world;
+  world.start("web", {1});
+  constexpr std::uint32_t crowd = 1'500;
+  for (std::uint32_t i = 0; i < crowd; ++i) world.join(10 + i);
+  std::size_t requests = 0;
+  const auto ask = [&](wire::AdminBody request, Duration) {
+    ++requests;
+    const auto promise = std::make_shared<Promise<wire::AdminBody>>();
+    world.homes[0].mirror->on(
+        world.host.time, request.get<wire::GetInstances>(), {},
+        [promise](wire::AdminBody response) { promise->complete(std::move(response)); });
+    return promise->op();
+  };
+  std::list<dns::InstanceFollower> followers;
+  for (std::uint32_t i = 0; i < crowd; ++i)
+    followers.emplace_back(world.host, ask, nullptr,
+                           wire::GetInstances{.agent = DiscoveryWorld::id_of(10 + i).value()});
+  world.run();
+  const auto has_address = [&](std::size_t agent, const char* name) {
+    return world.agents[agent].known.addressed().contains(name);
+  };
+
+  requests = 0;
+  for (int i = 0; i < 45; ++i) {
+    world.start("job" + std::to_string(i), {1}, {}, JobKind::batch);
+    world.run(200ms);
+  }
+  CHECK(requests <= 4 * crowd);
+
+  world.end("web.main.0.1");
+  world.run(1200ms);
+  CHECK_FALSE(has_address(0, "web"));
+
+  world.start("last", {1}, {}, JobKind::batch);
+  world.agents[1].follower->catch_up([] {});
+  world.run(500ms);
+  CHECK(has_address(1, "last"));
+  world.run(6s);
+  CHECK(has_address(0, "last"));
 }
 
 TEST_CASE("a mirror refuses an agent that has rows of a later term", "[operator][mirror]") {

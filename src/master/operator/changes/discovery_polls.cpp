@@ -9,7 +9,13 @@ namespace {
 constexpr std::ptrdiff_t follower_cost = 20;
 constexpr std::size_t rows_sent_per_cost = 100;
 constexpr Duration rest_per_cost = std::chrono::microseconds(10);
+// An instance must leave all agents' lists within its `stop_delay`, whatever that costs.
 constexpr Duration round_pause_max = std::chrono::seconds(1);
+constexpr Duration deferral_max = std::chrono::seconds(5);
+// This is ten times what a response and the next request cost a slow machine. Most of that is spent
+// in the transport, where it cannot be timed.
+constexpr Duration rest_per_response = std::chrono::milliseconds(2);
+constexpr int response_burst_max = 500;  // After a quiet time, this many cause no rest.
 
 }  // namespace
 
@@ -41,9 +47,14 @@ void DiscoveryPolls::begin_pass(Time now, bool wants_round) {
   is_in_pass_ = true;
   is_round_ = next_round_ <= now && wants_round;
   due_.swap(urgent_);
+  is_deferring_ = now < busy_until_ && (!is_round_ || now < full_round_at_ + deferral_max);
   if (is_round_) {
-    next_round_ = now + limits_.pause;
+    next_round_ = std::max(now + limits_.pause, std::min(busy_until_, now + round_pause_max));
     due_.merge(std::exchange(batched_, {}));
+  }
+  if (is_round_ && !is_deferring_) {
+    full_round_at_ = now;
+    due_.merge(std::exchange(deferred_, {}));
   }
   while (!timers_.empty() && timers_.begin()->first <= now)
     due_.insert(timers_.extract(timers_.begin()).value().second);
@@ -80,7 +91,9 @@ void DiscoveryPolls::answer_due(Time now, const DiscoverySource& source, std::pt
 }
 
 void DiscoveryPolls::rest(Time now, std::ptrdiff_t cost) {
-  if (is_round_) next_round_ = std::min(next_round_ + cost * rest_per_cost, now + round_pause_max);
+  if (!is_round_ || cost == 0) return;
+  next_round_ =
+      std::min(std::max(next_round_ + cost * rest_per_cost, busy_until_), now + round_pause_max);
 }
 
 void DiscoveryPolls::serve(Time now, const DiscoverySource& source, Id id, std::ptrdiff_t& budget,
@@ -112,10 +125,14 @@ void DiscoveryPolls::serve(Time now, const DiscoverySource& source, Id id, std::
     } else {
       pending = source.topics.update_for(topics, poll.known);
     }
-    if (now < poll.until && update.unknown.empty() && update.dropped.empty() &&
-        update.buckets.empty()) {
-      wake_at = std::min(wake_at, poll.until);
-      return false;
+    if (now < poll.until) {
+      if (pending.is_deferrable() && (is_deferring_ || update.buckets.empty())) {
+        if (!update.buckets.empty()) deferred_.insert(id);
+        wake_at = std::min(wake_at, poll.until);
+        return false;
+      }
+      busy_until_ = std::clamp(busy_until_ + rest_per_response,
+                               now - response_burst_max * rest_per_response, now + deferral_max);
     }
     update.cluster = source.cluster;
     std::size_t rows = 0;
@@ -170,7 +187,7 @@ void DiscoveryPolls::forget(Id id) {
   const Follower& follower = known.mapped();
   for (const auto& [project, until] : follower.projects) unfollow(id, project);
   timers_.erase({follower.wake_at, id});
-  for (std::set<Id>* queue : {&urgent_, &batched_, &held_}) queue->erase(id);
+  for (std::set<Id>* queue : {&urgent_, &batched_, &deferred_, &held_}) queue->erase(id);
   ids_.erase(follower.agent);
 }
 

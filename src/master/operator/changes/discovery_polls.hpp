@@ -3,6 +3,7 @@
 // The owner updates its topics in passes. A request is answered only after a pass that began after
 // its arrival. A change costs time only for the agents that follow its project. They get it in the
 // next pass that is a round, and the more a round has cost, the later the next one begins.
+// While responses exceed their share of the thread, most rounds leave out deferrable changes.
 #pragma once
 
 #include <cstddef>
@@ -45,7 +46,7 @@ class DiscoveryPolls {
 
   // These tell why a pass is needed.
   bool has_urgent() const { return !urgent_.empty(); }
-  bool has_batched() const { return !batched_.empty(); }
+  bool has_batched() const { return !batched_.empty() || !deferred_.empty(); }
   bool has_held() const { return !held_.empty(); }
   Time next_timer() const { return timers_.empty() ? time_never : timers_.begin()->first; }
   Time next_round() const { return next_round_; }
@@ -96,9 +97,10 @@ class DiscoveryPolls {
   std::unordered_map<Id, Follower> followers_;
   std::unordered_map<std::string, std::set<Id>> by_project_;
   std::set<std::pair<Time, Id>> timers_;
-  std::set<Id> urgent_;   // These become due with the next pass, ...
-  std::set<Id> batched_;  // ... these with the next round, ...
-  std::set<Id> held_;     // ... and these when all agents have reported.
+  std::set<Id> urgent_;    // These become due with the next pass, ...
+  std::set<Id> batched_;   // ... these with the next round, ...
+  std::set<Id> deferred_;  // ... these with the next one that defers nothing, ...
+  std::set<Id> held_;      // ... and these when all agents have reported.
   std::set<Id> due_;
   Id last_id_ = 0;
   std::size_t waiting_ = 0;
@@ -106,7 +108,10 @@ class DiscoveryPolls {
   std::uint64_t pass_ = 0;  // The last one that has begun.
   bool is_in_pass_ = false;
   bool is_round_ = false;
+  bool is_deferring_ = false;
   Time next_round_ = Time::min();
+  Time full_round_at_ = Time::min();  // When the last round began that deferred nothing.
+  Time busy_until_ = Time::min();     // The responses so far exceed their share until this time.
 };
 
 }  // namespace cluster::operators

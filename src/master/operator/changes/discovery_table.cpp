@@ -197,7 +197,9 @@ std::size_t DiscoveryTable::list_stage(const Stages::key_type& stage) {
   rows->tasks.push_back({.task = network_task_of(state_, *job, stage.second),
                          .addresses = {addresses.begin(), addresses.end()}});
   const wire::NetworkTask& task = rows->tasks.front().task;
-  topics_.set(key, {audience_of(task), task.name, rows, registry::hash_of_fields(*rows)});
+  const bool is_deferrable = !is_discoverable(job->spec) && task.allow_from.empty();
+  topics_.set(key,
+              {audience_of(task), task.name, rows, registry::hash_of_fields(*rows), is_deferrable});
   return 1 + addresses.size();
 }
 

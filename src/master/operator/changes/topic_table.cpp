@@ -9,6 +9,16 @@ namespace {
 
 constexpr std::size_t topic_history_max = 1024;
 constexpr std::size_t encoded_row_size = 32;  // Typical for a compressed bucket.
+// Deferrable entries have their own buckets, so a mirror recognizes them without decoding rows.
+constexpr std::uint64_t prompt_buckets = 192;
+constexpr std::uint64_t deferrable_buckets = 256 - prompt_buckets;
+
+std::uint8_t bucket_of(const TopicTable::Entry& entry) {
+  const std::uint64_t hash =
+      registry::RowHash(registry::RowKind::instance).add(entry.name).finish()[0];
+  return static_cast<std::uint8_t>(entry.is_deferrable ? prompt_buckets + hash % deferrable_buckets
+                                                       : hash % prompt_buckets);
+}
 
 std::uint64_t topic_of(const Audience& audience) {
   registry::RowHash hash(registry::RowKind::role);
@@ -46,12 +56,20 @@ wire::DiscoveryUpdate PendingUpdate::encode() const {
   return whole;
 }
 
+bool PendingUpdate::is_deferrable() const {
+  return update.unknown.empty() && update.dropped.empty() &&
+         std::ranges::all_of(update.buckets,
+                             [](const auto& one) { return one.index >= prompt_buckets; });
+}
+
 void TopicTable::set(const std::string& key, const Entry& entry) {
-  const auto hash = [] { return registry::RowHash(registry::RowKind::instance); };
+  registry::RowHash hash(registry::RowKind::instance);
   const std::uint64_t id = topic_of(entry.audience);
-  const Place place{.topic = id,
-                    .index = static_cast<std::uint8_t>(hash().add(entry.name).finish()[0]),
-                    .digest = hash().add(id).add(key).add(entry.digest).finish()[0]};
+  const std::uint8_t index = bucket_of(entry);
+  const Place place{
+      .topic = id,
+      .index = index,
+      .digest = hash.add(id).add(key).add(entry.digest).add(std::uint64_t{index}).finish()[0]};
   std::uint64_t replaced = 0;
   if (const auto last = places_.find(key); last != places_.end()) {
     if (last->second.digest == place.digest) return;

@@ -50,6 +50,7 @@ struct PendingUpdate {
   std::vector<std::shared_ptr<BucketContents>> contents{};  // One for each bucket.
 
   wire::DiscoveryUpdate encode() const;
+  bool is_deferrable() const;  // It changes no entries but deferrable ones.
 };
 
 class TopicTable {
@@ -58,7 +59,8 @@ class TopicTable {
     Audience audience{};
     std::string_view name{};  // Entries with the same name share a bucket.
     SharedRows rows{};
-    std::uint64_t digest = 0;  // Describes the rows.
+    std::uint64_t digest = 0;    // Describes the rows.
+    bool is_deferrable = false;  // A busy master may send its changes late.
   };
   void set(const std::string& key, const Entry&);
   void erase(const std::string& key);

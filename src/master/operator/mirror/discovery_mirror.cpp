@@ -10,7 +10,8 @@ constexpr Duration mirror_watch_wait = std::chrono::seconds(2);
 constexpr Duration mirror_retry_pause = std::chrono::milliseconds(100);
 constexpr Duration mirror_refused_pause = std::chrono::seconds(10);
 
-wire::AdminBody stale_mirror() {
+wire::AdminBody stale_mirror(bool has_leader) {
+  if (!has_leader) return wire::AdminRedirect{};
   return failure(Errc::no_leader, "this master has no current instances from the leader");
 }
 
@@ -23,7 +24,7 @@ void DiscoveryMirror::on(Time now, const wire::GetInstances& request, std::stop_
                          Reply reply) {
   asked_at_ = now;
   // A deposed leader may still confirm its rows to a master that is cut off with it.
-  if (now >= stale_at() || request.term > term_) return reply(stale_mirror());
+  if (now >= stale_at() || request.term > term_) return reply(stale_mirror(has_leader_));
   polls_.on(now, request, std::move(cancel), std::move(reply));
 }
 
@@ -34,6 +35,7 @@ void DiscoveryMirror::on_leader(Time now, std::uint64_t term) {
   if (term <= term_) return;
   term_ = term;
   heard_at_ = now;
+  is_disconnected_ = false;
   failing_since_ = time_never;
 }
 
@@ -48,6 +50,7 @@ void DiscoveryMirror::on_response(Time now, std::uint64_t call,
   if (update == nullptr || !update->mirror)
     return on_failure(now, channel, {Errc::unsupported, "the leader serves no mirror"});
   heard_at_ = now;
+  is_disconnected_ = false;
   heard_cursor_ = update->mirror->cursor;
   if (is_sync) return take_sync(now, *update);
   is_outdated_ = is_outdated_ || heard_cursor_ != table_.cursor();
@@ -68,14 +71,16 @@ void DiscoveryMirror::on_failure(Time now, Channel& channel, const Error& error)
   const bool is_refusal = error.code == Errc::permission || error.code == Errc::unsupported ||
                           error.code == Errc::too_large;
   channel.next_at = now + (is_refusal ? mirror_refused_pause : mirror_retry_pause);
+  const bool is_lost = error.code == Errc::closed || error.code == Errc::unreachable;
+  is_disconnected_ = is_disconnected_ || is_lost;
   // A new leader answers no sync until its agents are back. The watch shows whether it lives.
-  if (&channel != &sync_ || error.code == Errc::timed_out) return;
+  if (&channel != &sync_ || is_lost || error.code == Errc::timed_out) return;
   failing_since_ = std::min(failing_since_, is_refusal ? now - home_hold_max : now);
 }
 
 DiscoveryMirror::Effects DiscoveryMirror::work(Time now) {
   Effects effects;
-  if (now >= stale_at() && waiting() > 0) polls_.stop(stale_mirror());
+  if (now >= stale_at() && waiting() > 0) polls_.stop(stale_mirror(has_leader_));
   const DiscoverySource source{
       .topics = table_.topics(),
       .projects_for = [this](const AgentId& agent) { return table_.projects_for(agent); },
@@ -119,7 +124,10 @@ Time DiscoveryMirror::deadline() const {
 }
 
 Time DiscoveryMirror::stale_at() const {
-  return std::min(heard_at_, failing_since_) + home_hold_max;
+  const Time silent_at =
+      heard_at_ + (has_leader_ && !is_disconnected_ ? slow_leader_max : home_hold_max);
+  if (failing_since_ == time_never) return silent_at;
+  return std::min(silent_at, failing_since_ + home_hold_max);
 }
 
 bool DiscoveryMirror::is_unused(Time now) const {

@@ -18,6 +18,8 @@ namespace cluster::operators {
 
 // A home holds requests for this long without a leader, which covers an election.
 inline constexpr Duration home_hold_max = std::chrono::seconds(8);
+// It waits this long for a leader that is only slow, because its agents would make that one slower.
+inline constexpr Duration slow_leader_max = std::chrono::seconds(30);
 
 class DiscoveryMirror {
  public:
@@ -74,6 +76,7 @@ class DiscoveryMirror {
   Channel watch_;
   std::string heard_cursor_;
   bool is_outdated_ = false;
+  bool is_disconnected_ = false;  // A call has lost its connection since `heard_at_`.
   Time heard_at_;
   Time failing_since_ = time_never;  // No sync has succeeded since one failed at this time.
   Time asked_at_;

@@ -17,6 +17,8 @@ namespace {
 constexpr std::size_t home_requests_max = 10'000;  // Forwarded ones, and also held ones.
 constexpr Duration home_retry_pause = std::chrono::milliseconds(100);
 constexpr Duration resumed_wait_min = std::chrono::seconds(1);
+// The leader would answer a repeated sync twice. The watch notices a dead connection earlier.
+constexpr Duration mirror_sync_max = std::chrono::minutes(2);
 constexpr std::uint32_t format_of_impersonation = 11;  // Every leader knows such tokens.
 
 }  // namespace
@@ -98,7 +100,11 @@ void HomeRequests::forward(const Shared& open, const Endpoint& leader) {
   ++forwarding_;
   ++forwarded_;
   const Request& request = open->request;
-  ask({.body = request.body, .at = leader, .token = open->token, .cancel = request.cancel},
+  ask({.body = request.body,
+       .timeout = admin::answer_time_max(request.body),
+       .at = leader,
+       .token = open->token,
+       .cancel = request.cancel},
       [this, open](Result<wire::AdminBody> response) {
         --forwarding_;
         if (response) return open->reply(*std::move(response));
@@ -124,7 +130,6 @@ void HomeRequests::hold(const Shared& open) {
 void HomeRequests::ask(admin::Envelope envelope,
                        std::function<void(Result<wire::AdminBody>)> then) {
   if (!uplink_) uplink_ = std::make_unique<admin::Client>(host_, std::vector<Endpoint>());
-  envelope.timeout = admin::answer_time_max(envelope.body);
   uplink_->send(std::move(envelope))
       .then(lifeline_.guard([this, done = lifeline_.guard(std::move(then))](
                                 Result<wire::AdminBody> body) {
@@ -165,7 +170,9 @@ void HomeRequests::run_mirror() {
   DiscoveryMirror::Effects effects = mirror_->work(host_.now());
   for (DiscoveryMirror::Call& call : effects.calls) {
     const bool is_watch = call.request.wait > Duration::zero();
-    ask({.body = std::move(call.request), .at = leader_},
+    ask({.body = std::move(call.request),
+         .timeout = is_watch ? slow_leader_max : mirror_sync_max,
+         .at = leader_},
         [this, id = call.id, is_watch,
          asker = std::weak_ptr(mirror_)](const Result<wire::AdminBody>& response) {
           if (asker.expired()) return;
