@@ -75,6 +75,20 @@ TEST_CASE("a filling store makes its logs take snapshots", "[replog][host]") {
   CHECK(get(plain.read(kept, kept.next())).at(0).data == bytes("kept"));
 }
 
+TEST_CASE("a filling store also compacts a log that is within its share", "[replog][host]") {
+  SmallHost small;
+  NoState machine;
+  Log modest = small.open(1, &machine);
+  get(modest.append(bytes("old")));
+  Log plain = small.open(2);
+
+  SmallHost::fill(plain, 30);
+  for (int i = 0; i < 1000 && modest.range().first == Position(1); ++i)
+    get(plain.append(bytes("more")));
+
+  CHECK(modest.range().first > Position(1));
+}
+
 TEST_CASE("writes wait for a slow snapshot instead of filling the store", "[replog][host]") {
   SmallHost small;
   HeldSnapshots machine;
