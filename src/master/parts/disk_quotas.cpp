@@ -52,22 +52,10 @@ std::set<std::string> roles_of_unmarked_copies(const ClusterState& state,
   return roles;
 }
 
-std::vector<wire::DiskOwner> owners_of_held_images(const ClusterState& state) {
-  std::vector<wire::DiskOwner> images;
-  for (const DocumentRecord* hold : documents_under(state, held_image_documents)) {
-    const std::string path = hold->name.substr(held_image_documents.size());
-    const std::size_t slash = path.find('/');
-    const auto project = documents::projects.find(state, path.substr(0, slash));
-    if (project && !project->role.empty() && hold->value.view() == "id " + project->id)
-      images.push_back({path.substr(slash + 1), project->role});
-  }
-  return images;
-}
-
 }  // namespace
 
 void DiskQuotas::start(Timestamp at) {
-  for (const auto& [id, job] : parts_.state.jobs()) note_images(id);
+  for (const auto& [id, job] : parts_.state.jobs()) note_images(id, &job);
   list_ = current_list();
   for (const DocumentRecord* row : documents_under(parts_.state, registry::disk_quota_documents))
     unsettled_.insert(row->name.substr(row->name.find('/') + 1));
@@ -89,7 +77,6 @@ void DiskQuotas::on(Timestamp at, const AgentId& agent, const wire::DiskReport& 
   unreported_.erase(agent);
   std::vector<wire::RoleDiskUse> counted;
   counted.reserve(report.uses.size());
-  std::set<std::string> roles;
   const auto unmarked = roles_of_unmarked_copies(parts_.state, parts_.agents.volumes().of(agent));
   for (const wire::RoleDiskUse& use : report.uses) {
     if (!rules::problem_of_role(use.role).empty()) continue;
@@ -97,14 +84,18 @@ void DiskQuotas::on(Timestamp at, const AgentId& agent, const wire::DiskReport& 
     if (!use.job.empty() && (job == nullptr || is_terminal(job->state))) continue;
     counted.emplace_back(use).set_aside =
         unmarked.contains(use.role) ? use.volumes : std::min(use.set_aside, use.volumes);
-    for (std::string_view role = use.role; !role.empty(); role = rules::role_around(role))
-      roles.emplace(role);
   }
-  replace_uses(agent, std::move(counted));
+  std::set<std::string> roles;
+  for (const wire::RoleDiskUse& use : replace_uses(agent, std::move(counted))) {
+    for (std::string_view role = use.role; !role.empty(); role = rules::role_around(role)) {
+      const std::string name(role);
+      if (!is_clearly_within(name) || unsettled_.contains(name) || arriving_.contains(name))
+        roles.insert(name);
+    }
+  }
   wire::DiskVerdict verdict{.number = report.number};
   for (const std::string& role : roles) {
     store_standing(at, role, effects);  // The log has this before the end of a stopped task.
-    if (is_clearly_within(role) && !arriving_.contains(role)) continue;
     if (std::string excess = excess_of(role); !excess.empty())
       verdict.exceeded.push_back({role, std::move(excess)});
     if (std::string clutter = clutter_of(role); !clutter.empty())
@@ -118,11 +109,21 @@ void DiskQuotas::on(Timestamp at, const AgentId& agent, const wire::DiskReport& 
 
 void DiskQuotas::on(const ClusterEvent& event) {
   using Kind = ClusterEvent::Kind;
-  if (event.kind == Kind::agent_lost) replace_uses(event.agent, {});
-  if (event.kind == Kind::role_changed) unsettled_.insert(event.role);
+  if (event.kind == Kind::agent_lost) {
+    replace_uses(event.agent, {});
+    uses_.erase(event.agent);
+  }
+  if (event.kind == Kind::role_changed) {
+    unsettled_.insert(event.role);
+    if (const auto total = totals_.find(event.role); total != totals_.end())
+      total->second.limit = configured_disk_limit(parts_.state, event.role);
+  }
+  if (event.kind == Kind::document_changed &&
+      event.document.starts_with(registry::disk_quota_documents))
+    unsettled_.insert(event.document.substr(event.document.find('/') + 1));
   if (event.kind == Kind::job_submitted ||
       (event.kind == Kind::job_changed && !list_.roles.empty()) || job_images_.contains(event.job))
-    note_images(event.job);
+    note_images(event.job, parts_.state.find(event.job));
   is_list_stale_ |=
       event.kind == Kind::role_changed || event.kind == Kind::framework_registered ||
       (event.kind == Kind::document_changed &&
@@ -154,7 +155,7 @@ void DiskQuotas::set_backups(const std::string& volume,
   const auto apply = [this](const std::map<std::string, std::uint64_t>& amounts, auto operation) {
     for (const auto& [owner, amount] : amounts) {
       for (std::string_view role = owner; !role.empty(); role = rules::role_around(role)) {
-        StoredData& total = totals_[std::string(role)];
+        StoredData& total = total_of(std::string(role));
         total.backup_bytes = operation(total.backup_bytes, amount);
         if (total == StoredData()) totals_.erase(std::string(role));
       }
@@ -242,86 +243,42 @@ Result<void> DiskQuotas::check_room(const std::string& role, std::uint64_t bytes
   return registry::DiskBudget{role, limit_of(role), stored_by(role)}.check_room(bytes);
 }
 
-void DiskQuotas::note_images(const JobId& id) {
-  const JobRecord* job = parts_.state.find(id);
-  if (job == nullptr || is_terminal(job->state)) {
-    is_list_stale_ |= job_images_.erase(id) > 0;
-    return;
+const DiskQuotas::Uses& DiskQuotas::replace_uses(const AgentId& agent, Uses uses) {
+  Uses& known = uses_[agent];
+  if (std::ranges::equal(known, uses, {}, &wire::RoleDiskUse::role, &wire::RoleDiskUse::role)) {
+    for (std::size_t i = 0; i < uses.size(); ++i) replace_use(known[i], uses[i]);
+  } else {
+    for (const wire::RoleDiskUse& use : uses) replace_use({}, use);
+    for (const wire::RoleDiskUse& use : known) replace_use(use, {.role = use.role});
   }
-  if (job_images_.contains(id)) return;
-  for (const StageSpec& stage : job->spec.stages) {
-    const auto add = [&](const std::string& image) {
-      const auto built = parse_built_image(image);
-      if (!built) return;
-      job_images_[id].push_back({built->digest, role_of(stage)});
-      is_list_stale_ = true;
-    };
-    add(stage.settings.image);
-    for (const TaskContainer& container : stage.settings.containers) add(container.image);
+  return known = std::move(uses);
+}
+
+// A negative difference wraps around, and so does the sum.
+void DiskQuotas::replace_use(const wire::RoleDiskUse& before, const wire::RoleDiskUse& use) {
+  for (std::string_view role = use.role; !role.empty(); role = rules::role_around(role)) {
+    const std::string name(role);
+    StoredData& total = total_of(name);
+    total.volume_bytes += use.volumes - before.volumes;
+    total.image_bytes += use.images - before.images;
+    total.sandbox_bytes += use.sandboxes - before.sandboxes;
+    total.set_aside_bytes += use.set_aside - before.set_aside;
+    if (total == StoredData()) totals_.erase(name);
+    if (use.arriving == before.arriving) continue;
+    arriving_[name] += use.arriving - before.arriving;
+    if (arriving_[name] == 0) arriving_.erase(name);
   }
 }
 
-wire::DiskWatchList DiskQuotas::current_list() const {
-  wire::DiskWatchList list;
-  for (const auto& [name, role] : parts_.state.roles()) {
-    if (role.limit.contains("disk")) list.roles.push_back(name);
-  }
-  if (list.roles.empty()) return list;
-  for (const auto& [id, framework] : parts_.state.frameworks()) {
-    if (framework.state != FrameworkRecord::State::removed)
-      list.frameworks.push_back({id.value(), framework.role});
-  }
-  list.images = owners_of_held_images(parts_.state);
-  std::set<std::pair<std::string, std::string>> running;
-  for (const auto& [job, images] : job_images_) {
-    for (const wire::DiskOwner& image : images) running.emplace(image.name, image.role);
-  }
-  for (const auto& [digest, role] : running) list.images.push_back({digest, role});
-  for (const ProjectRecord& project : registry::all_projects(parts_.state.tables()))
-    list.projects.push_back({project.name, project.role});
-  const auto is_unlimited = [&](const wire::DiskOwner& owner) {
-    return std::ranges::none_of(list.roles, [&](const std::string& limited) {
-      return rules::is_role_within(owner.role, limited);
-    });
-  };
-  std::erase_if(list.frameworks, is_unlimited);
-  std::erase_if(list.images, is_unlimited);
-  std::erase_if(list.projects, is_unlimited);
-  return list;
-}
-
-void DiskQuotas::send_list(const AgentId& agent, Effects& effects) const {
-  const SessionId session = parts_.agents.session_of(agent);
-  if (session && unmet_need({wire::feature_disk_reports}, parts_.agents.features(agent)).empty())
-    effects.send(session, wire::AgentMessage(list_));
-}
-
-void DiskQuotas::replace_uses(const AgentId& agent, std::vector<wire::RoleDiskUse> uses) {
-  const auto apply = [this](const wire::RoleDiskUse& use, auto operation) {
-    for (std::string_view role = use.role; !role.empty(); role = rules::role_around(role)) {
-      const std::string& name = *unsettled_.insert(std::string(role)).first;
-      StoredData& total = totals_[name];
-      total.volume_bytes = operation(total.volume_bytes, use.volumes);
-      total.image_bytes = operation(total.image_bytes, use.images);
-      total.sandbox_bytes = operation(total.sandbox_bytes, use.sandboxes);
-      total.set_aside_bytes = operation(total.set_aside_bytes, use.set_aside);
-      if (total == StoredData()) totals_.erase(name);
-      if (use.arriving == 0) continue;
-      std::uint64_t& arriving = arriving_[name];
-      arriving = operation(arriving, use.arriving);
-      if (arriving == 0) arriving_.erase(name);
-    }
-  };
-  std::vector<wire::RoleDiskUse>& known = uses_[agent];
-  for (const wire::RoleDiskUse& use : known) apply(use, std::minus());
-  for (const wire::RoleDiskUse& use : uses) apply(use, std::plus());
-  known = std::move(uses);
-  if (known.empty()) uses_.erase(agent);
+StoredData& DiskQuotas::total_of(const std::string& role) {
+  const auto [total, is_new] = totals_.try_emplace(role);
+  if (is_new) total->second.limit = configured_disk_limit(parts_.state, role);
+  return total->second.data;
 }
 
 StoredData DiskQuotas::stored_by(const std::string& role) const {
   const auto found = totals_.find(role);
-  StoredData data = found == totals_.end() ? StoredData() : found->second;
+  StoredData data = found == totals_.end() ? StoredData() : found->second.data;
   data.is_enforced = parts_.state.documents().contains(registry::disk_quota_documents + role) ||
                      registry::enforces_host_privileges(parts_.state.tables());
   return data;
@@ -336,9 +293,8 @@ double DiskQuotas::limit_of(const std::string& role) const {
 bool DiskQuotas::is_clearly_within(const std::string& role) const {
   const auto total = totals_.find(role);
   if (total == totals_.end()) return true;
-  const double limit = configured_disk_limit(parts_.state, role);
-  return working_bytes(total->second, limit) <= limit &&
-         static_cast<double>(total->second.set_aside_bytes) <= limit;
+  const auto& [data, limit] = total->second;
+  return working_bytes(data, limit) <= limit && static_cast<double>(data.set_aside_bytes) <= limit;
 }
 
 std::string DiskQuotas::excess_of(const std::string& role) const {
@@ -363,10 +319,8 @@ void DiskQuotas::store_standing(Timestamp at, const std::string& role, Effects& 
   const DocumentRecord* known = parts_.state.documents().get(name);
   const bool was_over = known != nullptr && known->value.view() == registry::disk_quota_exceeded;
   const bool is_over = !excess_of(role).empty();
-  if (storing_.contains(role) || (was_over && !unreported_.empty())) {
-    unsettled_.insert(role);
-    return;
-  }
+  if (was_over || is_over || storing_.contains(role)) unsettled_.insert(role);
+  if (storing_.contains(role) || (was_over && !unreported_.empty())) return;
   constexpr std::size_t document_name_max = 255;
   if (was_over == is_over || name.size() > document_name_max) return;
   parts_.logger.info(is_over ? "over its disk limit" : "within its disk limit", "role", role);

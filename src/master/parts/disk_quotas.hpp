@@ -53,14 +53,25 @@ class DiskQuotas {
   ImageAllowance image_allowance(const Caller&) const;
 
  private:
-  void note_images(const JobId&);
+  using Uses = std::vector<wire::RoleDiskUse>;
+  struct Total {
+    StoredData data;
+    double limit = 0;  // The role's own, in bytes, even if it is not enforced.
+  };
+
+  // disk_quotas_list.cpp
+  void note_images(const JobId&, const JobRecord*);
   wire::DiskWatchList current_list() const;
   void send_list(const AgentId&, Effects&) const;
-  void replace_uses(const AgentId&, std::vector<wire::RoleDiskUse>);
+
+  // Updates the totals, and returns the new uses.
+  const Uses& replace_uses(const AgentId&, Uses);
+  void replace_use(const wire::RoleDiskUse& before, const wire::RoleDiskUse&);
+  StoredData& total_of(const std::string& role);
   StoredData stored_by(const std::string& role) const;
   // Fails unless these bytes and the arriving ones fit the role's own limit.
   Result<void> check_room(const std::string& role, std::uint64_t bytes) const;
-  // It reads no documents, because each report of each agent asks it for many roles.
+  // It does not read the state, because each report of each agent asks it for many roles.
   bool is_clearly_within(const std::string& role) const;
   // Returns an empty text unless the role is over an enforced limit of its own.
   std::string excess_of(const std::string& role) const;
@@ -74,11 +85,11 @@ class DiskQuotas {
   wire::DiskWatchList list_;
   bool is_list_stale_ = false;
   std::map<JobId, std::vector<wire::DiskOwner>> job_images_;  // Only unfinished jobs are here.
-  std::map<AgentId, std::vector<wire::RoleDiskUse>> uses_;
+  std::map<AgentId, Uses> uses_;
   std::map<std::string, std::map<std::string, std::uint64_t>> backups_;  // By volume and role.
-  std::unordered_map<std::string, StoredData> totals_;  // Each includes the roles within its own.
-  std::map<std::string, std::uint64_t> arriving_;       // These do too.
-  std::set<std::string> unsettled_;  // The documents of these roles may be outdated.
+  std::unordered_map<std::string, Total> totals_;  // Each includes the roles within its own.
+  std::map<std::string, std::uint64_t> arriving_;  // These do too.
+  std::set<std::string> unsettled_;  // These roles are over a limit, or their documents outdated.
   std::set<std::string> storing_;    // A change of their documents is in progress.
   std::set<AgentId> unreported_;     // The totals lack these agents, which an earlier leader knew.
   Time awaits_until_{};

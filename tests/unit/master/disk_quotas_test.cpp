@@ -55,6 +55,52 @@ TEST_CASE("data on all agents and in sub-roles counts, and only a crossing is lo
   CHECK_FALSE(world.is_stored_as_over());
 }
 
+TEST_CASE("a changed disk limit applies to the data that was reported before", "[master][quota]") {
+  DiskQuotaWorld world;
+  world.enforce();
+  const SessionId a = world.reporter("a");
+  REQUIRE_FALSE(world.report(a, "eng/web", 6));
+
+  world.apply(SetQuota{.role = "eng", .limit = {{"disk", Scalar::whole(5)}}});
+  CHECK(world.is_stored_as_over());
+  CHECK(world.report(a, "eng/web", 6));
+
+  world.apply(SetQuota{.role = "eng", .limit = {{"disk", Scalar::whole(7)}}});
+  CHECK_FALSE(world.is_stored_as_over());
+  CHECK_FALSE(world.report(a, "eng/web", 6));
+}
+
+TEST_CASE("a role is within its disk limit once no report names it", "[master][quota]") {
+  DiskQuotaWorld world;
+  world.enforce();
+  const SessionId a = world.reporter("a");
+  REQUIRE(world.report(a, "eng", 11));
+  REQUIRE(world.is_stored_as_over());
+  world.advance(1s);
+
+  world.report(a, "sales", 11);
+  world.advance(1s);
+
+  CHECK_FALSE(world.is_stored_as_over());
+  CHECK(world.core->view(world.at).stored.at("eng").volume_bytes == 0);
+}
+
+TEST_CASE("a report within the disk limits reads no rows of the state", "[master][quota]") {
+  DiskQuotaWorld world;
+  world.enforce();
+  const SessionId a = world.reporter("a");
+  world.report(a, "eng/web", 1);
+  world.advance(1s);
+  const std::uint64_t before = StateReadCounts::of_this_thread().rows;
+
+  Effects effects;
+  world.core->disk_quotas().on(world.at, AgentId("a"), {2, {{.role = "eng/web", .volumes = 5}}},
+                               effects);
+
+  CHECK(StateReadCounts::of_this_thread().rows == before);
+  CHECK(world.core->view(world.at).stored.at("eng").volume_bytes == 5);
+}
+
 TEST_CASE("a new leader keeps a role over its limit until all agents have reported",
           "[master][quota]") {
   DiskQuotaWorld world;
