@@ -84,8 +84,8 @@ std::optional<Resources> with_mapped_ports(const Resources& own, const NetworkSe
   if (network.ports.size() <= known) return own;
   std::uint64_t missing = network.ports.size() - known;
   Ranges taken;
-  const Resources rest = free - own;
-  for (const Interval& range : ports_of(rest)) {
+  const Ranges rest = known == 0 ? ports_of(free) : ports_of(free - own);
+  for (const Interval& range : rest) {
     const std::uint64_t some = std::min(missing, range.end - range.first);
     if (some > 0) taken.push_back({range.first, range.first + some});
     missing -= some;

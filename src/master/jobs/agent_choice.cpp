@@ -114,7 +114,7 @@ const AgentRecord* JobCore::choose_emptiest(const StageKey& stage, Round& round)
   const StageProgress& progress = instances_.jobs().at(stage.first).stages[stage.second];
   // One comparison serves many tasks at less cost.
   if (rooms_.all().size() < std::max(agents_min, 4 * progress.ready.size()) ||
-      has_rules(job, spec) || holds_.has_bookings() ||
+      spec.resources.scalar("gpus") > Scalar() || has_rules(job, spec) || holds_.has_bookings() ||
       (uses_reserved(spec) && !rooms_.with_reserves().empty()))
     return nullptr;
   instances_.count_agents(stage.first, stage.second);

@@ -231,8 +231,9 @@ class JobCore {
                        const std::map<StageKey, reasons::Statement>& refusals);
   Time review_gathering(Time now, const Market&);
   StageKey next_stage_of(const JobClass&);
-  std::vector<const AgentRecord*> agents_to_search(const JobClass&, const GatheredRoom* before,
-                                                   std::size_t count, StageAgents&);
+  std::vector<const AgentRecord*> agents_to_search(const JobClass&, const Resources& need,
+                                                   const GatheredRoom* before, std::size_t count,
+                                                   StageAgents&);
   std::uint32_t count_gathered(const JobClass&, const StageKey&) const;
   std::optional<GatheredRoom> search_room(Time now, const JobClass&, const StageKey&,
                                           const GatheredRoom* before, const Market&);

@@ -3,6 +3,7 @@
 // tasks that are expected to end, so work that cannot start holds nothing.
 #include <algorithm>
 #include <compare>
+#include <functional>
 
 #include "base/reasons/reasons.hpp"
 #include "base/task/spec_rules.hpp"
@@ -10,6 +11,7 @@
 #include "master/jobs/backfill.hpp"
 #include "master/jobs/core.hpp"
 #include "master/jobs/gangs.hpp"
+#include "master/jobs/special_resources.hpp"
 #include "master/state/disk_quota.hpp"
 
 namespace cluster::jobs {
@@ -208,6 +210,7 @@ StageKey JobCore::next_stage_of(const JobClass& its_class) {
 
 // Returns the agents that are held for the class already, and the next suitable ones.
 std::vector<const AgentRecord*> JobCore::agents_to_search(const JobClass& its_class,
+                                                          const Resources& need,
                                                           const GatheredRoom* before,
                                                           std::size_t count, StageAgents& agents) {
   std::vector<const AgentRecord*> found;
@@ -216,13 +219,20 @@ std::vector<const AgentRecord*> JobCore::agents_to_search(const JobClass& its_cl
       found.push_back(registry_.find(id));
   };
   if (before != nullptr) std::ranges::for_each(before->room.agents, add);
-  AgentId& last = waits_.find(its_class)->last_agent;
-  const auto& all = registry_.agents();
-  auto at = all.lower_bound(last);
-  for (std::size_t i = 0; i < all.size() && found.size() < count; ++i, ++at) {
-    if (at == all.end()) at = all.begin();
-    last = at->first;
-    if (before == nullptr || !before->room.agents.contains(last)) add(last);
+  ClassWait& wait = *waits_.find(its_class);
+  const auto add_next = [&](const auto& all, const auto& id_of) {
+    AgentId& last = wait.last_agent;
+    auto at = all.lower_bound(last);
+    for (std::size_t i = 0; i < all.size() && found.size() < count; ++i, ++at) {
+      if (at == all.end()) at = all.begin();
+      last = id_of(*at);
+      if (before == nullptr || !before->room.agents.contains(last)) add(last);
+    }
+  };
+  if (const auto* few = agents_with_special(registry_, need)) {
+    add_next(*few, std::identity());
+  } else {
+    add_next(registry_.agents(), [](const auto& row) { return row.first; });
   }
   return found;
 }
@@ -270,7 +280,8 @@ std::optional<GatheredRoom> JobCore::search_room(Time now, const JobClass& its_c
   const RoomOwner owner = room_owner_of(job.spec, stage.second);
   RoomSearch search{
       .tasks = count_gathered(its_class, stage), .is_awaited = expected, .now = wall_};
-  search.among = agents_to_search(its_class, before, gathering_window + search.tasks, agents);
+  search.among =
+      agents_to_search(its_class, spec.resources, before, gathering_window + search.tasks, agents);
   search.free_on = [&](const AgentId& agent) {
     const AgentRoom* room = rooms_.find(agent);
     return (room == nullptr ? Resources() : room->free_for(spec)) + kept_.held_for(owner, agent);

@@ -30,7 +30,7 @@ StageAgents::StageAgents(const JobSpec& job, std::size_t stage, Executors execut
 bool has_room_for(const StageSpec& stage, const Resources& free) {
   const NetworkSettings& network = stage.settings.network;
   return free.contains(stage.resources) &&
-         (network.ports.empty() || with_mapped_ports(stage.resources, network, free));
+         (network.ports.empty() || count_ports(free) >= network.ports.size());
 }
 
 std::uint32_t capacity_for(const StageSpec& stage, const Resources& free) {
@@ -79,8 +79,8 @@ bool StageAgents::suits_alike(const JobSpec& job, std::size_t number) const {
 }
 
 StageAgents::Seat* StageAgents::find(const AgentId& id) {
-  const auto found =
-      std::ranges::lower_bound(seats_, id, {}, [](const Seat& seat) { return seat.agent->id; });
+  const auto found = std::ranges::lower_bound(
+      seats_, id, {}, [](const Seat& seat) -> const AgentId& { return seat.agent->id; });
   return found == seats_.end() || found->agent->id != id ? nullptr : &*found;
 }
 

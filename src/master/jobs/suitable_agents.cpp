@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "master/jobs/core.hpp"
+#include "master/jobs/special_resources.hpp"
 
 namespace cluster::jobs {
 
@@ -11,7 +12,6 @@ StageAgents JobCore::agents_of(const StageKey& key, bool with_all, const std::se
   StageAgents agents(record.spec, stage, executors_of(record, record.spec.stages[stage]));
   add_rules(record.spec, agents.rules());
   const auto add = [&](const AgentRecord& agent) {
-    if (!only.empty() && !only.contains(agent.id)) return;
     if (!holds_.allows(agent.id, key, wall_)) return;
     AgentRoom* room = rooms_.find(agent.id);
     if (room_maker_.is_kept_for_others(agent.id, key) || is_gathered_against(agent.id, key))
@@ -19,7 +19,15 @@ StageAgents JobCore::agents_of(const StageKey& key, bool with_all, const std::se
     agents.add(agent, rooms_.features_of(agent.id), room);
     if (holds_.is_own(agent.id, record.spec.stages[stage])) agents.prefer(agent.id);
   };
-  if (with_all || record.spec.kind == JobKind::service || !agents.rules().empty()) {
+  with_all = with_all || record.spec.kind == JobKind::service || !agents.rules().empty();
+  const std::set<AgentId>* few =
+      only.empty() ? agents_with_special(registry_, record.spec.stages[stage].resources) : &only;
+  if (few != nullptr) {
+    for (const AgentId& id : *few) {
+      const AgentRecord* agent = registry_.find(id);
+      if (agent != nullptr && (with_all || rooms_.find(id) != nullptr)) add(*agent);
+    }
+  } else if (with_all) {
     for (const auto& [id, agent] : registry_.agents()) add(agent);
   } else {
     for (const auto& [id, room] : rooms_.all()) {

@@ -80,6 +80,27 @@ JobSpec wide_job_of(std::size_t count) {
 
 }  // namespace
 
+TEST_CASE("a job that needs a GPU reads only the agents that have some", "[jobs]") {
+  const auto cost_among = [](int others) {
+    BlockingWorld world;
+    for (int i = 0; i < others; ++i) world.join("plain" + std::to_string(i), "cpus:4");
+    const auto launches_of = [&](const std::string& id) {
+      world.add_batch(id, stage_of("main", 1, "cpus:1;gpus:1"));
+      return world.settle().size();
+    };
+    world.join("early", "cpus:4;gpus:1");
+    REQUIRE(launches_of("first") == 1);
+    world.join("late", "cpus:4;gpus:1");
+    const std::uint64_t before = StateReadCounts::of_this_thread().rows;
+    REQUIRE(launches_of("second") == 1);
+    REQUIRE(launches_of("third") == 0);
+    world.cost_of_small_job("small");  // Its end starts a search for room to gather.
+    return StateReadCounts::of_this_thread().rows - before;
+  };
+
+  CHECK(cost_among(200) == cost_among(20));
+}
+
 TEST_CASE("waiting jobs cost nothing until an agent can run them", "[jobs][blocking]") {
   const std::string kind =
       GENERATE("sizes", "roles", "preemption", "groups", "gangs", "rules", "features");
