@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -163,6 +164,8 @@ class Agents {
   bool should_answer_probes(const AgentId&, Time now) const;
   void take_census(Timestamp);
   void check_silence(Timestamp, Effects&);
+  // Declares those unreachable that were still overdue at the time of this check.
+  void lose_overdue(Timestamp checked, std::span<const AgentId>, Effects&);
   void check_suspended(Timestamp, Effects&);
   void check_unreachable(Timestamp, Effects&);
   bool awaits_neighbours(const Agent&, Time now) const;

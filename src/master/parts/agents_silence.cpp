@@ -20,6 +20,8 @@ namespace {
 constexpr std::size_t silent_tasks_read_max = 10'000;
 // Closing a session visits all tasks of its agent, so each check closes only this many.
 constexpr std::size_t silent_drops_max = 256;
+// Entries that are committed together are applied in one turn, which ends about so many tasks.
+constexpr std::size_t tasks_lost_at_once = 150;
 
 LossCause late_agent(const AgentId& id) {
   return {reason_agent_lost, "agent " + id.value() + " did not come back in time"};
@@ -66,6 +68,7 @@ void Agents::take_census(Timestamp at) {
 
 void Agents::check_silence(Timestamp at, Effects& effects) {
   take_census(at);
+  std::vector<AgentId> overdue;
   std::vector<SessionId> silent;
   for (auto& [id, link] : agents_) {
     health_changed(at, id, effects);  // A pause may have ended.
@@ -81,17 +84,9 @@ void Agents::check_silence(Timestamp at, Effects& effects) {
     } else if (link.reconciled) {
       effects.send(link.session, wire::AgentMessage(wire::AgentPing{}));
     }
-    if (!is_overdue || link.losing || link.registering || !losses_.may_lose(at.now)) continue;
-    link.losing = true;
-    losses_.on_loss(at.now, count_tasks_on(parts_.state, id));
-    std::string why = "its agent did not answer for " + to_text(parts_.options.agent_timeout);
-    effects.propose(LoseAgent{.agent = id, .reason = std::move(why), .at = at.wall},
-                    if_refused([this, lost = id](Timestamp, const std::string&, Effects&) {
-                      if (auto entry = agents_.find(lost); entry != agents_.end()) {
-                        entry->second.losing = false;
-                      }
-                    }));
+    if (is_overdue) overdue.push_back(id);
   }
+  lose_overdue(at, overdue, effects);
   // These sessions have a peer that never identified itself.
   for (const auto& [id, session] : parts_.sessions.all()) {
     if (session.lane == Lane::agent && !session.agent &&
@@ -104,6 +99,34 @@ void Agents::check_silence(Timestamp at, Effects& effects) {
     parts_.sessions.drop(at, session, effects);
   }
   if (is_suspended_) check_suspended(at, effects);
+}
+
+void Agents::lose_overdue(Timestamp checked, std::span<const AgentId> ids, Effects& effects) {
+  const Duration timeout = parts_.options.agent_timeout;
+  std::size_t tasks = 0;
+  while (!ids.empty() && tasks < tasks_lost_at_once && losses_.may_lose(checked.now)) {
+    const AgentId& id = ids.front();
+    ids = ids.subspan(1);
+    const auto found = agents_.find(id);
+    if (found == agents_.end()) continue;
+    Agent& link = found->second;
+    if (link.heard + timeout > checked.now || link.losing || link.registering) continue;
+    link.losing = true;
+    const std::size_t its_tasks = count_tasks_on(parts_.state, id);
+    losses_.on_loss(checked.now, its_tasks);
+    tasks += its_tasks;
+    std::vector<AgentId> rest;
+    if (tasks >= tasks_lost_at_once) rest.assign(ids.begin(), ids.end());
+    std::string why = "its agent did not answer for " + to_text(timeout);
+    effects.propose(LoseAgent{.agent = id, .reason = std::move(why), .at = checked.wall},
+                    [this, checked, id, rest = std::move(rest)](
+                        Timestamp, const Result<void>& result, Effects& then) {
+                      if (result) return lose_overdue(checked, rest, then);
+                      if (result.error().outcome == Outcome::maybe) return;
+                      if (auto entry = agents_.find(id); entry != agents_.end())
+                        entry->second.losing = false;
+                    });
+  }
 }
 
 // A suspension may have no end. So it does not delay a job that is being stopped, and frameworks

@@ -67,6 +67,34 @@ TEST_CASE("no agent is lost while none answers, but frameworks hear of it in the
   CHECK(world.heard<wire::KillAgentTask>(world.connect(world.original)).size() == 1);
 }
 
+TEST_CASE("a rack's tasks are lost in several commits, and an agent may return between them",
+          "[master][partition]") {
+  Fleet world;
+  const SessionId scheduler = world.framework("g", 24h);
+  for (const std::string id : {"x", "y", "z"}) {
+    world.agent(id, "cpus:1000;mem:1000000");
+    for (int i = 0; i < 150; ++i) {
+      world.apply(LaunchTask{{.key = {FrameworkId("g"), TaskId(id + std::to_string(i))},
+                              .agent = AgentId(id),
+                              .resources = resources("cpus:1")}});
+    }
+  }
+  REQUIRE(world.state.open_tasks() == 451);
+  std::vector<SessionId> others{world.first};
+  for (int i = 0; i < 60; ++i) others.push_back(world.agent("b" + std::to_string(i)));
+  for (int i = 0; i < 100 && world.proposals<LoseAgent>().empty(); ++i) {
+    for (const SessionId session : others) world.agent_says(session, wire::AgentPong{});
+    world.scheduler_says(scheduler, wire::SchedulerPong{});
+    world.advance(1s);
+  }
+  REQUIRE(world.proposals<LoseAgent>().size() == 1);
+
+  world.agent("y", "cpus:1000;mem:1000000");
+
+  CHECK(world.unreachable() == 2);
+  CHECK(world.state.find(AgentId("y"))->state == AgentRecord::State::registered);
+}
+
 TEST_CASE("a partition never makes discovery visit the tasks of all agents at once",
           "[master][partition]") {
   std::size_t visited = 0;
