@@ -34,41 +34,43 @@ std::string problem_of_group_size(const TaskSettings& settings) {
 
 constexpr Duration setting_time_max = std::chrono::hours(24 * 365);
 
-std::string problem_of_text(const std::string& place, std::string_view text) {
-  if (text.find('\0') != text.npos) return place + " has a NUL byte in it; leave it out";
+std::string problem_of_text(std::string_view text) {
+  if (text.find('\0') != text.npos) return " has a NUL byte in it; leave it out";
   if (!is_utf8(text) || text.find("\xef\xbf\xbd") != text.npos) {
-    return place + " is not valid UTF-8";  // JSON replaces such bytes by U+FFFD.
+    return " is not valid UTF-8";  // JSON replaces such bytes by U+FFFD.
   }
   return {};
 }
 
-// Checks what every text and every duration must fulfil.
-std::string problem_of_values(const std::string& place, const Shape& shape, const void* value) {
+// Checks what every text and every duration must fulfil. A problem begins with its path within
+// the value, as in ".checks[0].path".
+std::string problem_of_values(const Shape& shape, const void* value) {
   using Kind = Shape::Kind;
   std::string problem;
   if (shape.kind == Kind::text) {
-    problem = problem_of_text(place, shape.text(value));
+    problem = problem_of_text(shape.text(value));
   } else if (shape.kind == Kind::duration) {
     const Duration time = shapes::as<Duration>(value);
     if (time < Duration::zero() || time > setting_time_max) {
-      problem = place + " is a time from 0 to 8760h";
+      problem = " is a time from 0 to 8760h";
     }
   } else if (shape.kind == Kind::record) {
     for (const ShapeMember& member : shape.members) {
-      if (!problem.empty()) break;
-      problem = problem_of_values((place.empty() ? "" : place + ".") + std::string(member.key()),
-                                  *member.shape, member.in(value));
+      problem = problem_of_values(*member.shape, member.in(value));
+      if (!problem.empty()) return std::string(".").append(member.key()) + problem;
     }
   } else if (shape.kind == Kind::list) {
     const auto* items = static_cast<const char*>(shape.content(value));
-    for (std::size_t i = 0; i < shape.count(value) && problem.empty(); ++i) {
-      problem = problem_of_values(place + "[" + std::to_string(i) + "]", *shape.item,
-                                  items + i * shape.item->size);
+    for (std::size_t i = 0; i < shape.count(value); ++i) {
+      problem = problem_of_values(*shape.item, items + i * shape.item->size);
+      if (!problem.empty()) return std::string("[").append(std::to_string(i)) + "]" + problem;
     }
   } else if (shape.kind == Kind::map) {
     for (const auto& [name, item] : shape.entries(value)) {
-      if (problem.empty()) problem = problem_of_text(place, *name);
-      if (problem.empty()) problem = problem_of_values(place + "." + *name, *shape.item, item);
+      problem = problem_of_text(*name);
+      if (!problem.empty()) return problem;
+      problem = problem_of_values(*shape.item, item);
+      if (!problem.empty()) return "." + *name + problem;
     }
   }
   return problem;
@@ -320,7 +322,8 @@ std::string problem_of_foreign_data(const TaskSettings& settings) {
 
 std::string problem_of(const TaskSettings& settings) {
   if (is_default(settings)) return {};
-  std::string problem = problem_of_values("", shape_of<TaskSettings>(), &settings);
+  std::string problem = problem_of_values(shape_of<TaskSettings>(), &settings);
+  if (!problem.empty()) return problem.substr(1);
   const auto check = [&](auto rule) {
     if (problem.empty()) problem = rule();
   };

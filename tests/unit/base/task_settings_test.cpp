@@ -226,6 +226,9 @@ TEST_CASE("settings that cannot work are refused with what would be right", "[se
   TaskSettings settings;
   settings.user = std::string("a\0b", 3);
   CHECK(problem_of(settings) == "user has a NUL byte in it; leave it out");
+  TaskSettings nested;
+  nested.network.ports = {{.name = "http"}, {.name = settings.user}};
+  CHECK(problem_of(nested) == "network.ports[1].name has a NUL byte in it; leave it out");
   settings.user = "a\xff";
   CHECK(problem_of(settings) == "user is not valid UTF-8");
   settings.user.clear();
