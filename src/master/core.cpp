@@ -235,6 +235,8 @@ void Core::check_timeouts(Timestamp at, Effects& effects) {
     parts_.agents.forgive_silence(at.resumed);
     parts_.frameworks.forgive_silence(at.resumed);
   }
+  // Each agent gets a ping, and actions are too large to be moved again and again.
+  effects.actions.reserve(effects.actions.size() + parts_.agents.size() + parts_.frameworks.size());
   parts_.agents.check(at, effects);
   parts_.frameworks.check(at, effects);
   parts_.offers.rescind_old(at, effects);

@@ -55,17 +55,20 @@ AgentUtilization Agents::utilization_of(const AgentId& id) const {
   const auto& load = link->second.load;
   if (!load) return {};
   if (!may_reclaim(id)) return {.report = wire::LoadReport{.measured = load->get().measured}};
+  if (!parts_.allocator.has_best_effort()) return {.report = *load};
   return {.report = *load, .reclaimed = parts_.allocator.reclaimed(id)};
 }
 
 Metrics Agents::utilization_metrics() const {
   ResourceUtilization sum;
+  const bool has_borrowers = parts_.allocator.has_best_effort();
   for (const auto& [id, link] : agents_) {
     if (!link.load) continue;
-    const AgentUtilization one = utilization_of(id);
-    sum.measured += one.report->measured;
-    sum.reclaimable += one.report->idle;
-    sum.reclaimed += one.reclaimed;
+    const wire::LoadReport& report = link.load->get();
+    sum.measured += report.measured;
+    if (!may_reclaim(id)) continue;
+    sum.reclaimable += report.idle;
+    if (has_borrowers) sum.reclaimed += parts_.allocator.reclaimed(id);
   }
   const auto cpus = [](const Resources& all) { return all.cpus().to_double(); };
   const auto bytes = [](const Resources& all) { return all.mem().to_double() * (1 << 20); };

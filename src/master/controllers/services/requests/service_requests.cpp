@@ -66,9 +66,11 @@ template <class Body>
 DocumentChange::Make make_document(const Call& call, const Body& request, std::string name,
                                    MakeService make) {
   // Only running instances need a check of the capacity.
-  const bool is_new = !call.state.documents().contains(document_of_service(name));
+  bool may_replace = call.state.documents().contains(document_of_service(name));
+  if constexpr (std::is_same_v<Body, wire::ChangeServiceRequest>)
+    may_replace = may_replace && request.action != wire::ServiceAction::remove;
   return [&state = call.state,
-          features = is_new ? services::FeaturesByAgent() : call.core.all_features(),
+          features = may_replace ? call.core.all_features() : services::FeaturesByAgent(),
           is_forced = request.is_forced, wants_version = request.wants_version,
           name = std::move(name),
           make = std::move(make)](const DocumentRecord* document) -> Result<ChangedDocument> {
