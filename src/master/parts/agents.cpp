@@ -66,6 +66,7 @@ void Agents::start(Timestamp at) {
   for (const auto& [id, record] : parts_.state.agents()) {
     if (record.state != AgentRecord::State::registered) continue;
     on_heard(at, id);
+    agents_.at(id).is_expected = true;
     add_to_allocator(record);
   }
   await_volume_reports(at.now);

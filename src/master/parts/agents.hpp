@@ -111,6 +111,7 @@ class Agents {
     Time heard{};         // When it was last heard, or when it went away.
     Time last_message{};  // Unlike `heard`, the end of its session does not change it.
     Time registered_at{};
+    bool is_expected = false;  // It was registered when this term began, and has not come yet.
     bool losing = false;  // A LoseAgent command is in progress.
     AgentHealth health;
     AgentProcess process;
@@ -161,6 +162,7 @@ class Agents {
 
   // agents_silence.cpp
   bool is_silent(const Agent&, Time now) const;
+  bool may_await_admission(const Agent&, Time now) const;
   bool should_answer_probes(const AgentId&, Time now) const;
   void take_census(Timestamp);
   void check_silence(Timestamp, Effects&);
@@ -188,6 +190,7 @@ class Agents {
   // No valid lease began after the time of its agent here, or else after the start of this term.
   std::map<AgentId, Time> leased_at_;
   Time started_at_{};
+  Time admitted_at_ = Time::min();  // When an expected agent last came.
   std::map<AgentId, Time> refused_at_;  // These are gone, and have just tried to register.
   VolumeReports volumes_;
   // After a restore, reports are awaited until these times.

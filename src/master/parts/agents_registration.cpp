@@ -145,6 +145,7 @@ void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& re
   agent.health.report(request.problems, at.now);
   agent.health.end_pause(at.now);
   agent.registered_at = at.now;
+  if (std::exchange(agent.is_expected, false)) admitted_at_ = at.now;
   ++parts_.counters.agent_registrations;
   if (is_new_session) prepare_registration(at, agent, effects);
   // The log must order this return against the entries that rely on the agent's absence.

@@ -38,6 +38,12 @@ bool Agents::is_silent(const Agent& link, Time now) const {
   return link.last_message + losses_.silent_after() <= now;
 }
 
+// A new leader admits agents at its own pace, so the silence of the others means nothing while they
+// keep coming. Each agent prolongs this only once.
+bool Agents::may_await_admission(const Agent& link, Time now) const {
+  return !link.session && now < admitted_at_ + losses_.silent_after();
+}
+
 // Probes fail for nine seconds before an agent reports them, so a peer that has died is silent by
 // then. One that has just returned needs a few rounds of probes to clear the reports about it.
 bool Agents::should_answer_probes(const AgentId& id, Time now) const {
@@ -72,6 +78,7 @@ void Agents::check_silence(Timestamp at, Effects& effects) {
   std::vector<SessionId> silent;
   for (auto& [id, link] : agents_) {
     health_changed(at, id, effects);  // A pause may have ended.
+    if (may_await_admission(link, at.now)) continue;
     if (is_silent(link, at.now)) {
       const auto silence = std::chrono::floor<WallTime::duration>(at.now - link.last_message);
       events_.on_absent(id, at.wall - silence, "it stopped answering");
@@ -138,6 +145,7 @@ void Agents::check_suspended(Timestamp at, Effects& effects) {
     const auto& [id, link] = *next;
     const Duration overdue = at.now - link.heard - parts_.options.agent_timeout;
     if (link.session || link.losing || overdue < Duration::zero()) continue;
+    if (may_await_admission(link, at.now)) continue;
     read += count_tasks_on(parts_.state, id);
     const auto is_lost = [&](const TaskRecord& task) {
       if (task.job) {

@@ -228,6 +228,32 @@ TEST_CASE("no agent is lost while a new leader is still admitting them", "[maste
   CHECK(policy.may_lose(now + options.agent_timeout));
 }
 
+TEST_CASE("agents that wait for a slow new leader are neither lost nor reported",
+          "[master][partition]") {
+  const int at_once = GENERATE(1, 40);
+  Fleet world;
+  for (int i = 0; i < 60; ++i) world.agent("n" + std::to_string(i));
+  world.apply(KillTask{{FrameworkId("f"), TaskId("t")}});
+  world.lead();
+  const std::size_t events = world.state.events().size();
+
+  std::vector<SessionId> admitted;
+  for (int i = 0; i < 60; ++i) {
+    if (i >= at_once) world.pass(2s, admitted);
+    admitted.push_back(world.agent("n" + std::to_string(i)));
+  }
+
+  CHECK(world.core->counters().agents_lost == 0);
+  CHECK(world.state.events().size() == events);
+  CHECK(world.task().state == TaskState::staging);
+  // An agent that reconnects all the time does not protect the one that never comes.
+  for (int i = 0; i < 20; ++i) {
+    admitted.front() = world.agent("n0");
+    world.pass(1s, admitted);
+  }
+  CHECK(world.unreachable() == 1);
+}
+
 TEST_CASE("a new leader of many agents has more time before a handover", "[master][partition]") {
   World world;
   for (int i = 0; i < 200; ++i) world.agent("n" + std::to_string(i));
