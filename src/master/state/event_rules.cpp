@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <chrono>
-#include <map>
 #include <tuple>
+#include <unordered_map>
 #include <utility>
 
 #include "api/model/format.hpp"
@@ -52,10 +52,14 @@ constexpr EvictionLevel eviction_levels[] = {{team_of_event, 20}, {source_of_eve
 // fill the history.
 EventRows choose_evicted(EventRows rows, std::size_t count) {
   for (const EvictionLevel& level : eviction_levels) {
-    std::map<std::string, EventRows> groups;
+    std::unordered_map<std::string, EventRows> groups;
     for (const EventRecord* row : rows) groups[level.group_of(row->first)].push_back(row);
-    const auto size_of = [](const auto& group) { return group.second.size(); };
-    EventRows& largest = std::ranges::max_element(groups, {}, size_of)->second;
+    // The name breaks ties, because all masters must choose the same group.
+    const auto precedes = [](const auto& a, const auto& b) {
+      if (a.second.size() != b.second.size()) return a.second.size() > b.second.size();
+      return a.first < b.first;
+    };
+    EventRows& largest = std::min_element(groups.begin(), groups.end(), precedes)->second;
     if (largest.size() <= std::max<std::size_t>(rows.size() / level.shares, 1)) break;
     count = std::min(count, largest.size() / 2);
     rows = std::move(largest);
