@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "api/model/caller.hpp"
+#include "api/model/service.hpp"
+#include "api/model/service_volumes.hpp"
 #include "cluster/text.hpp"
 #include "master/follower.hpp"
 #include "master/handover.hpp"
@@ -27,6 +29,19 @@ namespace {
 const std::size_t entry_size_max = LogOptions().entry_size_max;
 // Delay before a member that still leads starts a new core after a failed append.
 constexpr Duration lead_again_after = std::chrono::milliseconds(200);
+// Freeing the reports of more tasks would keep a deposed leader from answering its successor.
+constexpr std::size_t tasks_freed_at_once = 10'000;
+
+// The state keeps decoded documents. A new leader reads all of these for its first request, and
+// would pause for too long if it had to decode them then.
+void decode_ahead(const ClusterState& state, const std::vector<ClusterEvent>& events) {
+  for (const ClusterEvent& event : events) {
+    if (event.kind != ClusterEvent::Kind::document_changed) continue;
+    const DocumentRecord* row = state.documents().get(event.document);
+    if (documents::services.has_name(event.document)) documents::services.read(row);
+    if (documents::volumes.has_name(event.document)) documents::volumes.read(row);
+  }
+}
 
 // The result of a command whose term ends before it is known.
 Error stopped_leading() {
@@ -316,8 +331,12 @@ struct MasterDriver::Impl {
     act([this](Effects& effects) { core->stop(leader(), effects); });
     counters = core->counters();
     absences = core->absences();
+    LivingTasks::View reports;
+    if (registry.state().open_tasks() > tasks_freed_at_once) reports = core->view(moment()).tasks;
     core.reset();
     report_leading();
+    if (reports.size() > 0)
+      host.post_background([last = std::move(reports)]() mutable { last = {}; });
   }
 
   void report_leading() {
@@ -327,6 +346,7 @@ struct MasterDriver::Impl {
   void entry_applied(Position at, const std::vector<ClusterEvent>& events) {
     if (!core) {
       absences.on(host.now(), registry.state(), events);
+      decode_ahead(registry.state(), events);
       return start();
     }
     act([&](Effects& effects) { core->applied(moment(), events, effects); });
