@@ -216,6 +216,7 @@ void Core::request_round(Timestamp at, Effects& effects) {
 }
 
 void Core::wake(Timestamp at, Effects& effects) {
+  if (parts_.agents.start_deadline() <= at.now) parts_.agents.continue_start(at);
   if (next_check_ <= at.now) {
     check_timeouts(at, effects);
     next_check_ = at.now + parts_.options.ping_interval;
@@ -224,7 +225,9 @@ void Core::wake(Timestamp at, Effects& effects) {
   parts_.offers.make_due(at, effects);
 }
 
-Time Core::deadline() const { return std::min(next_check_, parts_.offers.deadline()); }
+Time Core::deadline() const {
+  return std::min({next_check_, parts_.agents.start_deadline(), parts_.offers.deadline()});
+}
 
 void Core::check_timeouts(Timestamp at, Effects& effects) {
   // A master that was stopped or suspended received no messages meanwhile, which is not the peers'

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 
+#include "master/parts/agents.hpp"
 #include "master/parts/offers.hpp"
 #include "master/parts/reserves.hpp"
 #include "master/parts/tasks.hpp"
@@ -30,6 +31,7 @@ std::string text_of(const Amounts& amounts) {
 }  // namespace
 
 std::string broken_invariant(const Parts& parts) {
+  if (parts.agents.is_starting()) return "";
   std::map<AgentId, Amounts> used;
   std::map<FrameworkId, Amounts> by_framework;
   for (const auto& [id, agent] : parts.state.agents()) {

@@ -27,6 +27,9 @@
 namespace cluster::master {
 namespace {
 
+// A turn of the start passes about so many `HeldResources` to the allocator.
+constexpr std::size_t holdings_per_turn = 5'000;
+
 // A pool deletes a machine that has not joined without a drain, and its agent may register
 // meanwhile.
 bool has_joined_too_late(const ClusterState& state, const AgentRecord& agent) {
@@ -67,9 +70,24 @@ void Agents::start(Timestamp at) {
     if (record.state != AgentRecord::State::registered) continue;
     on_heard(at, id);
     agents_.at(id).is_expected = true;
-    add_to_allocator(record);
   }
+  continue_start(at);
   await_volume_reports(at.now);
+}
+
+// The allocator ignores changes of agents that it lacks, and gets their present state here.
+void Agents::continue_start(Timestamp at) {
+  const auto& all = parts_.state.agents();
+  auto next = all.lower_bound(next_started_);
+  for (std::size_t holdings = 0; next != all.end() && holdings < holdings_per_turn; ++next) {
+    const auto [id, record] = *next;
+    if (record.state != AgentRecord::State::registered) continue;
+    if (const TasksOfAgent* its = parts_.state.tasks_of(id)) holdings += its->held.size();
+    add_to_allocator(record);
+    if (session_of(id)) set_offered(at, id);
+  }
+  next_started_ = next == all.end() ? AgentId() : next->first;
+  start_continues_at_ = next == all.end() ? time_never : at.now + std::chrono::milliseconds(1);
 }
 
 void Agents::on_heard(Timestamp at, const AgentId& id) {
@@ -216,6 +234,7 @@ void Agents::on_away(Timestamp at, const AgentId& id, Effects& effects) {
   if (link.load) on(at, id, wire::LoadReport());
   link.session = SessionId();
   link.reconciled = false;
+  connected_.erase(id);
   link.registering.reset();
   parts_.activity.on_connection(id);
   // An agent that was already silent for too long gets no more time because we close its session.
@@ -247,6 +266,7 @@ void Agents::on_lost(Timestamp at, const AgentId& id, const std::string& why, Ef
     const SessionId session = link.session;
     parts_.sessions.find(session)->agent = AgentId();
     agents_.erase(entry);
+    connected_.erase(id);
     parts_.sessions.drop(at, session, effects);
   }
 }
@@ -286,8 +306,8 @@ void Agents::check(Timestamp at, Effects& effects) {
 }
 
 SessionId Agents::session_of(const AgentId& id) const {
-  auto entry = agents_.find(id);
-  return entry != agents_.end() && entry->second.reconciled ? entry->second.session : SessionId();
+  const auto entry = connected_.find(id);
+  return entry == connected_.end() ? SessionId() : entry->second;
 }
 
 AgentProcess Agents::process_of(const AgentId& id) const {
@@ -372,11 +392,6 @@ void Agents::forgive_silence(Time until) {
     agent.heard = std::max(agent.heard, until);
     agent.last_message = std::max(agent.last_message, until);
   }
-}
-
-std::size_t Agents::connected_count() const {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(agents_, [](const auto& entry) { return entry.second.reconciled; }));
 }
 
 }  // namespace cluster::master

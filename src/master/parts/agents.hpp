@@ -7,6 +7,7 @@
 #include <set>
 #include <span>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "api/model/fencing.hpp"
@@ -26,6 +27,11 @@ class Agents {
 
   // Takes the registered agents from the state. All count as away, with a full timeout to return.
   void start(Timestamp);
+  // The allocator gets the agents of a large cluster in several turns, so that heartbeats go out.
+  // Its sums are incomplete meanwhile, and nothing may be allocated.
+  void continue_start(Timestamp);
+  Time start_deadline() const { return start_continues_at_; }
+  bool is_starting() const { return start_continues_at_ != time_never; }
 
   void on_heard(Timestamp, const AgentId&);
   void on(Timestamp, SessionId, const wire::RegisterAgentRequest&, Effects&);
@@ -86,7 +92,7 @@ class Agents {
   std::vector<wire::AgentProblem> problems_of(const AgentId&, Time now) const;
   VolumeReports& volumes() { return volumes_; }
   std::size_t size() const { return agents_.size(); }
-  std::size_t connected_count() const;
+  std::size_t connected_count() const { return connected_.size(); }
   std::size_t silent_count() const { return losses_.census().silent; }
   std::size_t duplicate_count() const { return claims_.rejected_count(); }
   bool are_losses_suspended() const { return is_suspended_; }
@@ -112,7 +118,7 @@ class Agents {
     Time last_message{};  // Unlike `heard`, the end of its session does not change it.
     Time registered_at{};
     bool is_expected = false;  // It was registered when this term began, and has not come yet.
-    bool losing = false;  // A LoseAgent command is in progress.
+    bool losing = false;       // A LoseAgent command is in progress.
     AgentHealth health;
     AgentProcess process;
     AgentClock clock;
@@ -187,10 +193,14 @@ class Agents {
 
   const Parts& parts_;
   std::map<AgentId, Agent> agents_;
+  // The sessions of the reconciled agents. They are looked up for each task that is listed.
+  std::unordered_map<AgentId, SessionId> connected_;
   // No valid lease began after the time of its agent here, or else after the start of this term.
   std::map<AgentId, Time> leased_at_;
   Time started_at_{};
-  Time admitted_at_ = Time::min();  // When an expected agent last came.
+  Time start_continues_at_ = time_never;
+  AgentId next_started_;
+  Time admitted_at_ = Time::min();      // When an expected agent last came.
   std::map<AgentId, Time> refused_at_;  // These are gone, and have just tried to register.
   VolumeReports volumes_;
   // After a restore, reports are awaited until these times.

@@ -126,6 +126,7 @@ void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& re
   agent.newest_session = session.number;
   agent.heard = agent.last_message = at.now;
   agent.claimant = std::move(claimant);
+  connected_.erase(request.agent);
   if (std::exchange(agent.reconciled, false)) parts_.activity.on_connection(request.agent);
   agent.told_enforced.reset();
   agent.strays.clear();
@@ -251,6 +252,7 @@ void Agents::complete_registration(Timestamp at, const AgentId& id, Effects& eff
                     parts_.state.find(id)->holder == link.claimant.holder,
                 "only the committed holder of an id gets tasks", id);
   link.reconciled = true;
+  connected_[id] = link.session;
   events_.on_present(id, at.wall);
   link.is_awaiting = awaits_neighbours(link, at.now);
   parts_.activity.on_connection(id);

@@ -89,6 +89,10 @@ void Offers::rescind_of(Timestamp at, const FrameworkId& framework, Effects& eff
 }
 
 void Offers::make(Timestamp at, Effects& effects) {
+  if (parts_.agents.is_starting()) {
+    next_ = parts_.agents.start_deadline();
+    return;
+  }
   last_ = at.now;
   next_ = time_never;
   if (claim_first_) claim_first_(at, effects);

@@ -4,7 +4,7 @@
 
 #include <deque>
 #include <map>
-#include <set>
+#include <unordered_set>
 
 #include "master/control/controller.hpp"
 
@@ -27,7 +27,8 @@ class ReadinessEvents final : public master::Controller {
   void add(const TaskKey&, const TaskStatus&, const Unready&);
 
   master::ControllerContext& context_;
-  std::set<TaskKey> reported_;  // These tasks have reported their readiness to this leader.
+  // These tasks have reported their readiness to this leader.
+  std::unordered_set<TaskKey> reported_;
   std::map<TaskKey, Unready> unready_;
   std::deque<EventFacts> pending_;
 };
