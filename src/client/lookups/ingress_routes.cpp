@@ -1,6 +1,7 @@
 #include "client/lookups/ingress_routes.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <set>
 #include <tuple>
@@ -10,6 +11,7 @@
 #include "api/model/route_owners.hpp"
 #include "api/wire/service_messages.hpp"
 #include "base/text/lower_case.hpp"
+#include "client/lookups/instance_parts.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
 
@@ -113,9 +115,18 @@ std::vector<std::string> dropped_route_warnings(const ServiceRecord& service,
 }
 
 Op<std::vector<IngressRouteInfo>> list_ingress_routes(Call call, std::string service) {
-  const wire::GetInstances request{.exposed = true, .routes = true};
-  const auto response = co_await call.ask<wire::InstanceRows>(request);
+  // Each part compares the claims of all routes again, and most tasks have no route.
+  constexpr std::uint32_t tasks_per_part = 5000;
+  const auto parts = co_await count_instance_parts(call, tasks_per_part);
+  if (!parts) co_return parts.error();
+  wire::GetInstances request{.exposed = true, .routes = true, .parts = *parts};
+  auto response = co_await call.ask<wire::InstanceRows>(request);
   if (!response) co_return response.error();
+  while (++request.part < request.parts) {
+    auto more = co_await call.ask<wire::InstanceRows>(request);
+    if (!more) co_return more.error();
+    std::ranges::move(more->exposed, std::back_inserter(response->exposed));
+  }
   std::vector<IngressRouteInfo> routes = route_infos(*response);
   std::erase_if(routes, [&](const IngressRouteInfo& route) {
     return service.empty() ? !call.shows(route.service) : route.service != service;

@@ -5,11 +5,10 @@
 #include <utility>
 
 #include "api/lists/service_lists.hpp"
-#include "api/wire/member_messages.hpp"
-#include "api/wire/search_messages.hpp"
 #include "api/wire/service_messages.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/lookups/feature_objects.hpp"
+#include "client/lookups/instance_parts.hpp"
 #include "client/start.hpp"
 
 namespace cluster::calls {
@@ -70,13 +69,10 @@ class InstanceWatch final : public Source<std::vector<InstanceInfo>> {
 Op<std::vector<InstanceInfo>> list_instances(Call call, InstancesOptions options) {
   wire::GetInstances get{.service = std::move(options.service)};
   if (get.service.empty()) {
-    constexpr std::uint32_t tasks_per_part = 5000;
-    const wire::SearchTasks of_same_format;
-    const auto has_parts = co_await masters_know(call, of_same_format);
-    if (!has_parts) co_return has_parts.error();
-    const auto status = co_await call.ask<wire::MasterStatus>(wire::GetStatus());
-    if (!status) co_return status.error();
-    if (*has_parts) get.parts = status->tasks / tasks_per_part;
+    constexpr std::uint32_t tasks_per_part = 2500;
+    const auto parts = co_await count_instance_parts(call, tasks_per_part);
+    if (!parts) co_return parts.error();
+    get.parts = *parts;
   }
   std::vector<InstanceInfo> all;
   for (; get.part < std::max(get.parts, 1U); ++get.part) {

@@ -113,6 +113,31 @@ TEST_CASE("instances of an ordered service are listed with their numbers",
   CHECK(names == std::set<std::string>{"", "zookeeper-0.zookeeper", "zookeeper-1.zookeeper"});
 }
 
+TEST_CASE("the parts of a list have each instance once, and visit no waiting job",
+          "[operator][instances][costs]") {
+  InstanceWorld world;
+  world.deploy(world.job("web", "run", 2));
+  world.apply(SubmitJob{.job = world.plain_job("db-1a2b", "db"), .at = world.wall});
+  world.run(20);
+  for (int i = 0; i < 200; ++i) {
+    JobSpec job = world.plain_job("queued" + std::to_string(i), "queued");
+    job.kind = JobKind::batch;
+    world.apply(SubmitJob{.job = job, .at = world.wall});
+  }
+  REQUIRE(world.state.jobs().size() == 202);
+  world.list("web");  // This builds the index.
+  const std::uint64_t before = StateReadCounts::of_this_thread().rows;
+
+  Names names;
+  for (wire::GetInstances get{.parts = 3}; get.part < get.parts; ++get.part) {
+    const auto part = list_instances(world.sources(), get, registry::CallerRights::everything());
+    for (const wire::InstanceRow& row : part.rows.rows) ++names[row.service];
+  }
+
+  CHECK(names == Names{{"web", 2}, {"db", 1}});
+  CHECK(StateReadCounts::of_this_thread().rows - before < 100);
+}
+
 TEST_CASE("nobody can add instances to the service of somebody else", "[operator][instances]") {
   InstanceWorld world;
   world.deploy(world.job("web", "run", 2));

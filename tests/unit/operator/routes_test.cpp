@@ -23,14 +23,15 @@ struct RouteWorld : services::ServiceWorld {
     return deploy(site(name, role), {.expose = expose});
   }
   // Returns the services whose routes an ingress would serve.
-  std::string served(bool is_current = true) {
+  std::string served(bool is_current = true, std::uint32_t part = 0, std::uint32_t parts = 0) {
     const InstanceSources sources{
         .state = state,
         .status_of = [this](const TaskRecord& task) { return status_of(task); },
         .has_reported = [](const AgentId&) { return true; },
         .address_of = [](const AgentRecord&) { return std::string("10.0.0.1"); }};
-    const InstanceList list = list_instances(sources, {.exposed = true, .routes = is_current},
-                                             registry::CallerRights::everything());
+    const InstanceList list = list_instances(
+        sources, {.exposed = true, .routes = is_current, .part = part, .parts = parts},
+        registry::CallerRights::everything());
     std::string names;
     for (const wire::ExposedService& one : list.rows.exposed) {
       if (one.problem.empty()) names += one.service + " ";
@@ -56,6 +57,11 @@ TEST_CASE("a host is shared only while its owner consents", "[operator][ingress]
   REQUIRE(world.route("shop", "sales", {.hosts = {"other.example.org"}}) == "");
   CHECK(world.served() == "canary shop ");
   CHECK(world.served(false) == "canary shop ");
+  // A part of the list respects the claims of the other parts.
+  std::multiset<std::string> parts;
+  for (std::uint32_t part = 0; part < 30; ++part) parts.insert(world.served(true, part, 30));
+  parts.erase("");
+  CHECK(parts == std::multiset<std::string>{"canary ", "shop "});
 }
 
 TEST_CASE("wildcards and paths own what is below them, except for fallbacks",

@@ -148,10 +148,18 @@ class Lister {
   }
 
  private:
+  bool is_in_part(const std::string& group) const {
+    return parts_ == 0 || crc32c(group) % parts_ == part_;
+  }
   void take_wanted() {
+    if (wanted_.empty() && parts_ == 0) {
+      for (const auto& [id, job] : state_.jobs()) take(job);
+      return;
+    }
     if (wanted_.empty()) {
-      for (const auto& [id, job] : state_.jobs()) {
-        if (parts_ == 0 || crc32c(group_of(job)) % parts_ == part_) take(job);
+      for (const auto& [group, ids] : state_.jobs().terms(jobs_by_discovery_group)) {
+        if (!is_in_part(group)) continue;
+        for (const JobId& id : ids) take(state_.jobs().at(id));
       }
       return;
     }
@@ -195,7 +203,7 @@ class Lister {
     const LostClaims lost = find_lost_claims(services::route_claims(all));
     for (const auto& [service, owner] : all) {
       list_.routed.push_back(service.name);
-      if (!wanted_.empty() && wanted_ != service.name) continue;
+      if (wanted_.empty() ? !is_in_part(service.name) : wanted_ != service.name) continue;
       for (const JobRecord* job : jobs_of_group(state_, service.name)) take(*job);
       if (!rights_.allows(Right::view, registry::object_of(state_.tables(), service))) continue;
       const std::vector<ExposeSettings> routes = ingress_routes(service);
