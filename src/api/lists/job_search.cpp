@@ -33,18 +33,26 @@ Result<void> check_job_search(const JobSearchOptions& filter) {
   return {};
 }
 
+std::function<bool(const JobRecord&)> job_filter_of(const wire::SearchJobs& request) {
+  const std::set<std::string_view> states(request.filter.states.begin(),
+                                          request.filter.states.end());
+  return [&request, states](const JobRecord& job) {
+    return (request.project.empty() || is_in_project(request.project, job.spec.id.value())) &&
+           (states.empty() || states.contains(searched_state_of(job))) &&
+           !(is_terminal(job.state) && job.ended_at < request.filter.since);
+  };
+}
+
 std::uint64_t keep_matching_jobs(std::vector<const JobRecord*>& jobs,
                                  const wire::SearchJobs& request) {
   const JobSearchOptions& filter = request.filter;
-  const std::set<std::string_view> states(filter.states.begin(), filter.states.end());
+  const auto passes = job_filter_of(request);
   const bool is_id = std::ranges::any_of(
       jobs, [&](const JobRecord* job) { return job->spec.id.value() == filter.name; });
   std::erase_if(jobs, [&](const JobRecord* job) {
     const std::string& id = job->spec.id.value();
-    return (!request.project.empty() && !is_in_project(request.project, id)) ||
-           (!filter.name.empty() && filter.name != (is_id ? id : lookup_name_of(job->spec))) ||
-           (!states.empty() && !states.contains(searched_state_of(*job))) ||
-           (is_terminal(job->state) && job->ended_at < filter.since);
+    return !passes(*job) ||
+           (!filter.name.empty() && filter.name != (is_id ? id : lookup_name_of(job->spec)));
   });
   std::ranges::stable_sort(jobs, {}, &JobRecord::submitted_at);
   std::vector<const JobRecord*> kept;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include "api/wire/task_messages.hpp"
@@ -9,6 +10,10 @@
 namespace cluster::operators {
 
 Result<void> check_job_search(const JobSearchOptions&);
+
+// Returns the filters that depend on no other job, which are all but the name and the limits. The
+// request must outlive the result.
+std::function<bool(const JobRecord&)> job_filter_of(const wire::SearchJobs&);
 
 // Leaves the jobs that the request selects, the oldest first. Returns how many others match, but
 // exceed a limit.

@@ -72,8 +72,9 @@ Op<wire::FoundJobs> jobs_in_scope(const Call& call) {
   return select_jobs(call, {.project = call.project()});
 }
 
+// Unlike `ended_max`, this filter spares the leader counting the omitted jobs for each page.
 Op<wire::FoundJobs> open_jobs(const Call& call) {
-  return select_jobs(call, {.filter = {.ended_max = 0}});
+  return select_jobs(call, {.filter = {.since = WallTime::max()}});
 }
 
 Op<std::vector<JobRecord>> find_jobs(Call call, std::string wanted, std::uint32_t ended_max) {

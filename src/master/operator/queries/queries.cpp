@@ -34,6 +34,7 @@ bool contains(const std::vector<Name>& sorted, const Name& name) {
 wire::AgentRows agent_rows(const View& view, const CallerRights& rights) {
   const AgentsOfView agents(view, rights);
   wire::AgentRows response;
+  response.rows.reserve(agents.all().size());
   for (const AgentOfView& agent : agents.all()) response.rows.push_back(agents.row(agent));
   return response;
 }
@@ -58,6 +59,7 @@ wire::FrameworkRows framework_rows(const View& view, const CallerRights& rights)
 // Omits commands and the ids of tasks, which lists do not show.
 wire::JobRows abridged_jobs(const std::vector<const JobRecord*>& jobs) {
   wire::JobRows response;
+  response.jobs.reserve(jobs.size());
   for (const JobRecord* job : jobs) {
     const JobRecord& record = *job;
     JobRecord& row = response.jobs.emplace_back();
@@ -121,10 +123,35 @@ std::size_t estimated_abridged_size(const JobRecord& job) {
   return size;
 }
 
+// Returns the visible jobs that decide what is on the page, and where the next one begins.
+std::vector<const JobRecord*> jobs_to_search(const View& view, const wire::SearchJobs& request,
+                                             const CallerRights& rights) {
+  const JobSearchOptions& filter = request.filter;
+  if (!filter.name.empty() || filter.limit || filter.ended_max) {
+    const std::string of_name(project_of_name(filter.name));
+    return jobs_visible_in(view, rights, of_name.empty() ? request.project : of_name);
+  }
+  const bool sees_all = rights.allows(Right::view, {});
+  const auto passes = job_filter_of(request);
+  const std::string prefix = id_prefix_of_project(request.project);
+  std::vector<const JobRecord*> jobs;
+  std::size_t size = 0;
+  for (auto at = view.state.jobs.lower_bound(JobId(std::max(prefix, request.first)));
+       at != view.state.jobs.end(); ++at) {
+    const JobRecord& job = (*at).second;
+    if (!job.spec.id.value().starts_with(prefix)) break;
+    if (!passes(job)) continue;
+    if (!sees_all && !rights.allows(Right::view, object_of(job.spec))) continue;
+    jobs.push_back(&job);
+    if (size >= wire::list_page_size) break;
+    size += estimated_abridged_size(job);
+  }
+  return jobs;
+}
+
 wire::FoundJobs found_jobs(const View& view, const wire::SearchJobs& request,
                            const CallerRights& rights) {
-  const std::string of_name(project_of_name(request.filter.name));
-  auto jobs = jobs_visible_in(view, rights, of_name.empty() ? request.project : of_name);
+  auto jobs = jobs_to_search(view, request, rights);
   std::vector<const JobRecord*> matching = jobs;
   wire::FoundJobs page{.omitted = keep_matching_jobs(matching, request)};
   std::ranges::sort(matching);
