@@ -280,7 +280,12 @@ const TaskRecord& RegistryApply::file(ClusterState& state, TaskRecord&& row, Tas
   const auto number = [](Scalar amount) {
     return static_cast<std::uint64_t>(amount.in_thousandths());
   };
-  const std::uint64_t mixed = number(row.resources->cpus()) * 31 + number(row.resources->mem());
+  std::uint64_t mixed = number(row.resources->cpus()) * 31 + number(row.resources->mem());
+  // Instances differ in their ports, but every agent gives out the same few.
+  for (const auto& [name, value] : row.resources->values()) {
+    const auto* ranges = std::get_if<Ranges>(&value);
+    if (ranges != nullptr && !ranges->empty()) mixed += ranges->front().first;
+  }
   Shared<Resources>& asked = state.asked_[mixed % state.asked_.size()];
   if (asked == row.resources) {
     row.resources = asked;

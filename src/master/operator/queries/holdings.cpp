@@ -29,13 +29,18 @@ const Resources& Holdings::used() const {
   if (used_) return *used_;
   Resources& used = used_.emplace();
   for (const auto& [one, held] : held_) {
+    if (!used.compatible(*one)) continue;
+    if (held.tasks == 1) {
+      used += *one;
+      continue;
+    }
     Resources all = *one;
     for (const auto& [name, value] : one->values()) {
       if (const auto* amount = std::get_if<Scalar>(&value)) {
         all.set(name, Scalar::thousandths(amount->in_thousandths() * held.tasks));
       }
     }
-    if (used.compatible(all)) used += all;
+    used += all;
   }
   return used;
 }
