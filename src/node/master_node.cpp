@@ -10,6 +10,7 @@
 #include "base/random.hpp"
 #include "master/control/controller_roles.hpp"
 #include "master/jobs/driver.hpp"
+#include "master/jobs/pending_listing.hpp"
 #include "node/master_relay.hpp"
 #include "node/master_surroundings.hpp"
 #include "replog/open.hpp"
@@ -123,13 +124,20 @@ void MasterNode::begin(const MasterNodeOptions& options) {
                 digests_->watch().read_state(request, std::move(done));
               },
           .waiting_tasks =
-              [this](const master::LiveView& live, const operators::WaitingScope& scope) {
-                const auto* jobs = controller<jobs::JobScheduler>();
-                if (jobs == nullptr) return std::vector<wire::TaskRow>();
-                return jobs
-                    ->pending({}, operators::waiting_rows_max, master_->held_back_agents(),
-                              live.features, scope.names, scope.has_others)
-                    .rows;
+              [this](const master::Core& core, const operators::WaitingScope& scope) {
+                jobs::PendingListing begun{.rows_max = operators::waiting_rows_max,
+                                           .held_back = master_->held_back_agents(),
+                                           .features = core.all_features(),
+                                           .named = scope.names,
+                                           .with_others = scope.has_others};
+                return
+                    [this, listing = std::move(begun)](std::vector<wire::TaskRow>& rows) mutable {
+                      const auto* scheduler = controller<jobs::JobScheduler>();
+                      if (scheduler != nullptr && !scheduler->continue_listing(listing))
+                        return false;
+                      rows = std::move(listing.result.rows);
+                      return true;
+                    };
               },
           .count_service =
               [this](const std::string& service) {

@@ -94,6 +94,8 @@ struct JobEffects {
   std::vector<AgentId> withdrawn;  // Frameworks' offers of these agents have to be taken back.
 };
 
+struct PendingListing;
+
 class JobCore {
  public:
   // `registry` must outlive this object. It is read at every input, and must already show the
@@ -127,6 +129,8 @@ class JobCore {
                            const HeldBackAgents& held_back = {},
                            const FeaturesOfAgents& features = {},
                            const std::set<std::string>& named = {}, bool with_others = true) const;
+  // Does one short step of `pending`, and returns true after the last. Jobs may change in between.
+  bool continue_listing(Time now, PendingListing&) const;
 
   Metrics metrics() const;
   std::uint64_t visited_jobs() const { return counts_.visited; }  // Measures the work of rounds.
@@ -255,7 +259,7 @@ class JobCore {
                        const FeaturesOfAgents& reported = {}) const;
 
   // pending.cpp
-  struct Listing;
+  using Listing = PendingListing;
   void list_pending(Time now, const StageKey&, Listing&) const;
   reasons::Statement why_blocked(const StageKey&) const;
   reasons::Statement why_no_agent(const StageKey&, const std::vector<std::string>& needs,

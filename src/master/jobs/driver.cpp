@@ -270,8 +270,12 @@ void JobScheduler::place(master::Timestamp at, master::Core& core, master::Effec
 PendingInstances JobScheduler::pending(const JobId& only, std::size_t limit,
                                        const HeldBackAgents& held_back,
                                        const FeaturesOfAgents& features,
-                                       const std::set<std::string>& named, bool with_others) const {
-  return core_.pending(host_.now(), only, limit, held_back, features, named, with_others);
+                                       const std::set<std::string>& named) const {
+  return core_.pending(host_.now(), only, limit, held_back, features, named);
+}
+
+bool JobScheduler::continue_listing(PendingListing& listing) const {
+  return core_.continue_listing(host_.now(), listing);
 }
 
 Metrics JobScheduler::metrics() const {

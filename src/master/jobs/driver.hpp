@@ -28,7 +28,8 @@ class JobScheduler final : public master::Controller {
   PendingInstances pending(const JobId& only = {}, std::size_t limit = 1000,
                            const HeldBackAgents& held_back = {},
                            const FeaturesOfAgents& features = {},
-                           const std::set<std::string>& named = {}, bool with_others = true) const;
+                           const std::set<std::string>& named = {}) const;
+  bool continue_listing(PendingListing&) const;  // See `JobCore`.
 
   Metrics metrics() const override;
   std::string broken_invariant() const override { return core_.broken_invariant(); }

@@ -9,6 +9,7 @@
 #include "master/jobs/colocations.hpp"
 #include "master/jobs/core.hpp"
 #include "master/jobs/gangs.hpp"
+#include "master/jobs/pending_listing.hpp"
 #include "master/jobs/task.hpp"
 #include "master/state/disk_quota.hpp"
 
@@ -71,70 +72,7 @@ std::string missing_names(const Agents& agents, const Resources& need) {
   return text;
 }
 
-// Returns the jobs for which one of the names is that of the job, its service or one of its tasks.
-std::set<JobQueueKey> jobs_named(const JobNames& known, const std::set<std::string>& names) {
-  std::set<JobQueueKey> jobs;
-  for (const std::string& name : names) {
-    jobs.insert(known.called(name).begin(), known.called(name).end());
-    for (auto dot = name.find('.'); dot != std::string::npos; dot = name.find('.', dot + 1)) {
-      const std::string id = name.substr(0, dot);
-      for (const JobQueueKey& order : known.called(id)) {
-        if (order.job.value() == id) jobs.insert(order);
-      }
-    }
-  }
-  return jobs;
-}
-
 }  // namespace
-
-// One call of `pending`. It runs on the node thread, so its time must not grow with the product of
-// stages and agents.
-struct JobCore::Listing {
-  // Takes so many steps from the budget. Returns false if it was used up before.
-  bool spend(std::size_t steps) {
-    return std::exchange(budget, budget - std::min(budget, steps)) > 0;
-  }
-
-  std::size_t limit = 0;
-  const HeldBackAgents& held_back;
-  const FeaturesOfAgents& features;
-  PendingInstances result{};
-  std::size_t budget = 50'000;  // A step examines one agent.
-  // The results of `why_no_agent`, by the resources and needs of a stage.
-  struct Survey {
-    Statement why{};
-    std::string away{};
-  };
-  std::map<std::string, Survey> surveys{};
-};
-
-PendingInstances JobCore::pending(Time now, const JobId& only, std::size_t limit,
-                                  const HeldBackAgents& held_back, const FeaturesOfAgents& features,
-                                  const std::set<std::string>& named, bool with_others) const {
-  Listing listing{.limit = limit, .held_back = held_back, .features = features};
-  const std::set<JobQueueKey> first = jobs_named(instances_.names(), named);
-  const auto list = [&](const JobQueueKey& order) {
-    const JobProgress& book = instances_.jobs().at(order);
-    if (!book.active || (only && only != order.job)) return;
-    for (std::size_t stage = 0; stage < book.stages.size(); ++stage) {
-      // Each stage of a named job has a row, which carries its reason.
-      listing.limit =
-          first.contains(order) ? std::max(limit, listing.result.rows.size() + 1) : limit;
-      list_pending(now, {order, stage}, listing);
-    }
-  };
-  std::ranges::for_each(first, list);
-  if (!with_others) return std::move(listing.result);
-  std::size_t counted = 0;
-  for (const JobQueueKey& order :
-       only ? instances_.names().called(only.value()) : instances_.unplaced()) {
-    if (listing.result.rows.size() >= limit && ++counted > PendingInstances::counted_jobs_max)
-      break;
-    if (!first.contains(order)) list(order);
-  }
-  return std::move(listing.result);
-}
 
 void JobCore::list_pending(Time now, const StageKey& key, Listing& listing) const {
   const JobRecord& record = instances_.record(key.first);
@@ -360,9 +298,12 @@ Statement JobCore::why_no_agent(const StageKey& key, const std::vector<std::stri
   const AgentRecord* largest = nullptr;
   AgentId absent;
   bool fits = false;
-  bool has_ports = false;
+  bool has_ports = spec.settings.network.ports.empty();
   const HeldBackAgents::value_type* would_fit = nullptr;
   for (const auto& [id, agent] : registry_.agents()) {
+    // Once one agent fits, only those that are away can change the result.
+    if (fits && has_ports && held_back.empty()) break;
+    if (fits && has_ports && !held_back.contains(id)) continue;
     if (agent.state != AgentRecord::State::registered) continue;
     const std::string mismatch = why_reservations_exclude(spec, agent);
     if (!mismatch.empty() && (reserved.empty() || !agent.reservations.empty()))
@@ -411,7 +352,7 @@ Statement JobCore::why_no_agent(const StageKey& key, const std::vector<std::stri
     return reasons::no_agent_fits(need.to_string(), largest->total.to_string()) +
            missing_names(registry_.agents(), need);
   }
-  if (!spec.settings.network.ports.empty() && !has_ports) {
+  if (!has_ports) {
     return reasons::no_ports() + ": add ports:[31000-32000] to an agent's --resources";
   }
   return {};

@@ -28,18 +28,6 @@
 namespace cluster::operators {
 namespace {
 
-// Returns the services whose instances must be counted.
-std::vector<std::string> services_in(const std::vector<Query>& queries, ViewDetail detail,
-                                     const ClusterState& state) {
-  std::vector<std::string> names;
-  for (const Query& query : queries) {
-    if (const auto* get = query.body.get_if<wire::GetServices>()) names.push_back(get->name);
-  }
-  const bool wants_all =
-      detail != ViewDetail::basic || std::ranges::count(names, std::string()) > 0;
-  return wants_all ? documents::services.keys(state) : names;
-}
-
 // Returns the names of the keys that stored secrets need and the box, which may be null, lacks.
 std::vector<std::string> missing_keys_of(const ClusterState& state, SecretBox* box) {
   std::set<std::string> tried;
@@ -149,6 +137,7 @@ Service::Service(runtime::Host& host, runtime::ListenerId listener, ServiceParts
 Service::~Service() = default;
 
 void Service::lead(bool leading) {
+  paged_waiting_.reset();
   if (requests_) {
     refused_ += requests_->refused();
     const std::unique_ptr<Requests> last = std::exchange(requests_, nullptr);
@@ -356,63 +345,6 @@ wire::MasterStatus Service::status_for(const Caller& sender) {
                               .seen_at = peers_.seen_at(member.id)});
   }
   return status;
-}
-
-bool Service::has_readers() const {
-  return !readers_.empty() || (requests_ && requests_->has_queries());
-}
-
-void Service::answer_queries() {
-  set_alarm();
-  if (is_answering_ || !requests_ || !has_readers()) return;
-  parts_.master.act(
-      lifeline_.guard([this](master::Timestamp at, master::Core* core, master::Effects&) {
-        if (is_answering_ || !core || !requests_ || !has_readers()) return;
-        is_answering_ = true;
-        std::vector<Query> queries = requests_->take_queries();
-        View view = view_for(queries, at, *core);
-        detail_ = ViewDetail::basic;
-        readers_scope_ = {};
-        auto done = lifeline_.guard([this] {
-          is_answering_ = false;
-          answer_queries();
-        });
-        thread_.run([&host = host_, &table = table_, queries = std::move(queries),
-                     readers = std::exchange(readers_, {}), view = std::move(view),
-                     done = std::move(done)]() mutable {
-          for (const Query& query : queries) respond_to_query(query, view, table);
-          for (const auto& read : readers) read(&view);
-          // This may free much memory, for which the node thread need not wait.
-          queries.clear();
-          readers.clear();
-          view = View();
-          host.post(std::move(done));
-        });
-      }));
-}
-
-View Service::view_for(const std::vector<Query>& queries, master::Timestamp at,
-                       master::Core& core) const {
-  View view{.state = parts_.registry.view(), .live = core.view(at)};
-  WaitingScope scope = readers_scope_;
-  scope.has_others = detail_ == ViewDetail::waiting_tasks;
-  for (const Query& query : queries) {
-    if (!query.cancel.stop_requested())
-      scope.add(query.body, query.rights, parts_.registry.state());
-  }
-  const bool is_about_tasks = !scope.empty();
-  view.has_only_named_waiting = !scope.has_others;
-  if (is_about_tasks && parts_.waiting_tasks) view.waiting = parts_.waiting_tasks(view.live, scope);
-  if (parts_.count_service) {
-    for (const std::string& service : services_in(queries, detail_, parts_.registry.state()))
-      view.services.emplace_hint(view.services.end(), service, parts_.count_service(service));
-  }
-  if (!readers_.empty() || is_about_tasks) {
-    for (const auto& [id, offer] : core.outstanding_offers().all()) {
-      view.offers.push_back(offer);
-    }
-  }
-  return view;
 }
 
 void Service::set_alarm() { alarm_->set(requests_ ? requests_->deadline() : time_never); }

@@ -53,6 +53,10 @@ struct Composition;
 class HomeRequests;
 class Requests;
 struct Query;
+struct WaitingList;
+
+// Does one short step of a list of waiting tasks. The last one sets the rows and returns true.
+using WaitingStep = std::function<bool(std::vector<wire::TaskRow>&)>;
 
 // The parts of a master that answer requests. They must outlive the service.
 struct ServiceParts {
@@ -63,9 +67,8 @@ struct ServiceParts {
   registry::KeyService* keys = nullptr;  // Null: requests about users' keys fail.
   // See `LogRequests`.
   LogRequests::ReadState read_state = {};
-  // Returns the tasks of jobs that are not launched, with the reason in `why`.
-  std::function<std::vector<wire::TaskRow>(const master::LiveView&, const WaitingScope&)>
-      waiting_tasks = {};
+  // Begins to list the tasks of jobs that are not launched, with the reason in `why`.
+  std::function<WaitingStep(const master::Core&, const WaitingScope&)> waiting_tasks = {};
   CountService count_service = {};               // None: the numbers of instances are not known.
   std::function<Metrics()> metrics = {};         // Returns the metrics of the process.
   std::shared_ptr<SecretBox> secrets = nullptr;  // Null: no secret can be stored.
@@ -164,10 +167,15 @@ class Service {
   void refuse(const Request&, const Error& why, const Reply&);
   // Everybody may find the leader, but the counts have only what the sender may see.
   wire::MasterStatus status_for(const Caller& sender);
+  void set_alarm();
+
+  // service_views.cpp
+  struct Batch;
   void answer_queries();
   bool has_readers() const;
-  View view_for(const std::vector<Query>&, master::Timestamp, master::Core&) const;
-  void set_alarm();
+  std::shared_ptr<Batch> take_batch(Time now, const master::Core&);
+  void continue_batch(std::shared_ptr<Batch>, master::Timestamp, master::Core*);
+  View view_for(const Batch&, master::Timestamp, master::Core&) const;
 
   runtime::Host& host_;
   const ServiceParts parts_;
@@ -190,9 +198,10 @@ class Service {
   std::vector<std::function<void(const View*)>> readers_;
   ViewDetail detail_ = ViewDetail::basic;  // The most that one of the readers wants.
   WaitingScope readers_scope_;
-  std::uint64_t refused_ = 0;  // The count of earlier terms.
+  std::shared_ptr<WaitingList> paged_waiting_;  // The later pages of a list of all tasks reuse it.
+  std::uint64_t refused_ = 0;                   // The count of earlier terms.
   std::unique_ptr<runtime::Alarm> alarm_;
-  bool is_answering_ = false;  // The query thread is busy.
+  bool is_answering_ = false;  // A batch is under way.
   runtime::Lifeline lifeline_;
   RequestListener listener_;
   QueryThread thread_;  // Declared last: its work must end first.

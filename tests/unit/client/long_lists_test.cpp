@@ -61,6 +61,29 @@ TEST_CASE("a long queue hides no tasks, and is sent only to who lists it", "[cli
   CHECK(value_of(client.demand()).waiting.at(0).count == 20'003);
 }
 
+TEST_CASE("the pages of one list of tasks share one listing of the queue", "[client][costs]") {
+  EmbeddedCluster cluster;
+  const Client admin = cluster.connect();
+  value_of(admin.volume_restores());  // This waits for the latest format.
+  StageSpec stage{.instances = 3000};
+  stage.command.shell = "true";
+  stage.resources.set("cpus", Scalar::whole(100));
+  for (const char* name : {"a", "b", "c"})
+    value_of(admin.submit({.name = name, .stages = {stage}}));
+  REQUIRE(value_of(admin.tasks()).size() == 9000);
+  stage.instances = 1;
+  value_of(admin.submit({.name = "late", .stages = {stage}}));
+  const Client continuing =
+      intercepted_client(cluster, [](admin::Envelope request, calls::Backend& network) {
+        if (request.body.is<wire::SearchTasks>())
+          request.body.get<wire::SearchTasks>().after = TaskKey{jobs_framework(), TaskId("c")};
+        return network.send(std::move(request));
+      });
+
+  CHECK(value_of(continuing.tasks()).size() == 3000);
+  CHECK(value_of(admin.tasks()).size() == 9001);
+}
+
 TEST_CASE("a slow page of tasks is not reported as a missing leader", "[client]") {
   std::atomic<int> notices = 0;
   EmbeddedCluster cluster;

@@ -1,6 +1,7 @@
 // Tests that listing and launching tasks costs the same however large their jobs are.
 #include <ctime>
 
+#include "master/jobs/pending_listing.hpp"
 #include "tests/unit/jobs/world.hpp"
 
 namespace cluster::jobs {
@@ -35,6 +36,24 @@ TEST_CASE("a job that a query names is explained however many others wait", "[jo
     CHECK(pending.total == 249);
     CHECK_THAT(pending.rows.at(0).why, Catch::Contains("needs cpus:250"));
   }
+}
+
+TEST_CASE("a long queue is listed in short steps, while it changes", "[jobs][pending]") {
+  JobWorld world;
+  for (int i = 10; i < 35; ++i)
+    world.submit(job_of("j" + std::to_string(i), JobKind::batch, {stage_of("main", 100)}));
+  PendingListing listing{.rows_max = 10'000, .named = {"j34"}};
+
+  CHECK_FALSE(world.core->continue_listing(world.now, listing));
+  CHECK(listing.result.rows.size() == 1000);
+  for (const char* job : {"j18", "j19"}) world.apply(StopJob{.job = JobId(job)});
+  CHECK_FALSE(world.core->continue_listing(world.now, listing));
+  CHECK(world.core->continue_listing(world.now, listing));
+
+  std::set<TaskKey> keys;
+  for (const wire::TaskRow& row : listing.result.rows) keys.insert(row.key);
+  CHECK(keys.size() == 2400);
+  CHECK(listing.result.rows.size() == 2400);
 }
 
 }  // namespace cluster::jobs

@@ -2,7 +2,9 @@
 #include <set>
 
 #include "api/wire/admin_messages.hpp"
-#include "master/operator/queries/waiting_scope.hpp"
+#include "base/task/task_needs.hpp"
+#include "master/operator/queries/waiting_list.hpp"
+#include "runtime/transport.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/operator/tool_world.hpp"
 #include "tests/unit/registry/commands.hpp"
@@ -204,6 +206,66 @@ TEST_CASE("pages list each job once", "[operator][costs]") {
   CHECK(first.jobs.size() + second.jobs.size() == 6001);
   CHECK(first.jobs.back().spec.id < second.jobs.at(0).spec.id);
   CHECK(second.next.empty());
+  CHECK(world.visits < second.jobs.size() + 100);
+
+  world.finish(CrowdedState::key_of("web", 0));
+  const wire::AdminMessage open{
+      .body = wire::SearchJobs{.filter = {.since = WallTime::max()}, .first = first.next}};
+  const auto received = wire::decode_admin_message(wire::encode(open).view()).value();
+  CHECK(received.body.get<wire::SearchJobs>().filter.since > WallTime(std::chrono::years(200)));
+  CHECK(world.ask<wire::FoundJobs>(received.body).jobs.size() == second.jobs.size() - 1);
+}
+
+TEST_CASE("an earlier list of waiting tasks loses those that wait no longer", "[operator]") {
+  CrowdedState world(0);
+  world.add_job("half", 2, 1);
+  world.add_job("stopped", 1, 0);
+  world.apply(StopJob{.job = JobId("stopped")});
+  View view{.state = world.state.view()};
+  for (const char* job : {"half", "stopped", "removed"}) {
+    for (std::uint32_t i = 0; i < 3; ++i)
+      view.waiting.push_back(
+          {.key = CrowdedState::key_of(job, i), .job = JobRef{JobId(job), 0, i, 1}});
+  }
+
+  drop_outdated_waiting(view);
+
+  REQUIRE(view.waiting.size() == 1);
+  CHECK(view.waiting.front().key == CrowdedState::key_of("half", 1));
+}
+
+TEST_CASE("tasks with the same ports on different agents share their resources",
+          "[operator][costs]") {
+  CrowdedState world(0);
+  world.apply(RegisterAgent{cluster::test::agent_record("b")});
+  world.add_job("app", 4, 0);
+  std::set<const Resources*> copies;
+
+  for (std::uint32_t i = 0; i < 4; ++i) {
+    const TaskKey key = CrowdedState::key_of("app", i);
+    const char* ports = i % 2 == 0 ? "ports:[31000-31000]" : "ports:[31001-31001]";
+    world.apply(LaunchTask{{.key = key,
+                            .agent = AgentId(i < 2 ? "a" : "b"),
+                            .resources = Resources::parse(ports).value(),
+                            .job = JobRef{JobId("app"), 0, i, 1}}});
+    REQUIRE(world.state.find(key) != nullptr);
+    copies.insert(&world.state.find(key)->resources.get());
+  }
+
+  CHECK(copies.size() == 2);
+}
+
+TEST_CASE("one response has room for 5,000 agents with all features", "[operator][costs]") {
+  CrowdedState world(0);
+  std::vector<AgentFeature> features;
+  for (const std::string& need : all_needs()) features.push_back({need});
+  View view{.state = world.state.view()};
+  view.live.features.emplace(AgentId("a"), features);
+
+  const Bytes one = wire::encode(wire::AdminMessage{.body = answer(wire::GetAgents{}, view)});
+
+  constexpr std::size_t room_for_reports = 1000;
+  CHECK(one.size() + room_for_reports < runtime::message_size_max / 5000);
 }
 
 TEST_CASE("pages list each service once", "[operator][costs]") {

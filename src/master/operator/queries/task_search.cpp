@@ -72,9 +72,9 @@ wire::TaskPage task_page(const View& view, const wire::SearchTasks& request,
     return true;
   });
   wire::TaskPage page{.last = end_of_task_page(found)};
-  for (const KnownTask& task : found) {
-    if (!page.last || task.key() <= *page.last) page.rows.push_back(tasks.row(task));
-  }
+  std::erase_if(found, [&](const KnownTask& task) { return page.last && *page.last < task.key(); });
+  page.rows.reserve(found.size());
+  for (const KnownTask& task : found) page.rows.push_back(tasks.row(task));
   // The demand, which asks for no running tasks, takes its totals from the jobs.
   if (request.running) mark_truncated_list(page, view, request, rights);
   return page;

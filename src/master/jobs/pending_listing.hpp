@@ -1,0 +1,47 @@
+// The progress of a list of waiting instances. It is made on the node thread, so a long one takes
+// several steps, and its time must not grow with the product of stages and agents.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "master/jobs/core.hpp"
+
+namespace cluster::jobs {
+
+struct PendingListing {
+  // Takes so much from the budget. Returns false if it was used up before.
+  bool spend(std::size_t agents) {
+    return std::exchange(budget, budget - std::min(budget, agents)) > 0;
+  }
+
+  // These six are the arguments of `JobCore::pending`.
+  JobId only{};
+  std::size_t rows_max = 0;
+  HeldBackAgents held_back{};
+  FeaturesOfAgents features{};
+  std::set<std::string> named{};
+  bool with_others = true;
+
+  PendingInstances result{};
+
+  std::optional<std::set<JobQueueKey>> first{};  // The first step finds the jobs of `named`.
+  std::optional<JobQueueKey> last_named{};       // The next step continues after these two.
+  std::optional<JobQueueKey> last_other{};
+  std::size_t counted = 0;      // So many jobs came after the list was full.
+  std::size_t limit = 0;        // The present stage may fill the list up to this size.
+  std::size_t budget = 50'000;  // So many more agents may be examined.
+  // The results of `why_no_agent`, by the resources and needs of a stage.
+  struct Survey {
+    reasons::Statement why{};
+    std::string away{};
+  };
+  std::map<std::string, Survey> surveys{};
+};
+
+}  // namespace cluster::jobs
