@@ -51,8 +51,11 @@ bool reads_only_state(const Query& query) {
 struct Service::Batch {
   // Runs on the query thread.
   void respond(View view, const RequestTable& table) {
-    if (waiting) view.waiting = std::move(waiting->rows);
-    if (is_waiting_older) drop_outdated_waiting(view);
+    if (waiting) {
+      view.waiting = std::move(waiting->rows);
+      if (waiting->submissions.empty()) waiting->submissions = submissions_of_waiting(view);
+      if (is_waiting_older) drop_outdated_waiting(view, waiting->submissions);
+    }
     for (const Query& query : queries) respond_to_query(query, view, table);
     for (const auto& reader : readers) reader(&view);
     if (waiting) waiting->rows = std::move(view.waiting);

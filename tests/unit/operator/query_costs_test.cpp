@@ -222,13 +222,16 @@ TEST_CASE("an earlier list of waiting tasks loses those that wait no longer", "[
   world.add_job("stopped", 1, 0);
   world.apply(StopJob{.job = JobId("stopped")});
   View view{.state = world.state.view()};
-  for (const char* job : {"half", "stopped", "removed"}) {
+  for (const char* job : {"half", "stopped", "removed", "reused"}) {
     for (std::uint32_t i = 0; i < 3; ++i)
       view.waiting.push_back(
           {.key = CrowdedState::key_of(job, i), .job = JobRef{JobId(job), 0, i, 1}});
   }
+  const JobSubmissions submissions = submissions_of_waiting(view);
+  world.add_job("reused", 3, 0);
+  view.state = world.state.view();
 
-  drop_outdated_waiting(view);
+  drop_outdated_waiting(view, submissions);
 
   REQUIRE(view.waiting.size() == 1);
   CHECK(view.waiting.front().key == CrowdedState::key_of("half", 1));

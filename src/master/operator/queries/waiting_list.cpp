@@ -21,12 +21,23 @@ bool continues_task_list(const wire::AdminBody& query) {
          id_prefix_of_project(search->project).empty();
 }
 
-void drop_outdated_waiting(View& view) {
+JobSubmissions submissions_of_waiting(const View& view) {
+  JobSubmissions submissions;
+  for (const wire::TaskRow& row : view.waiting) {
+    if (!row.job) continue;
+    const JobRecord* job = view.state.jobs.get(row.job->job);
+    submissions.try_emplace(row.job->job, job == nullptr ? WallTime::min() : job->submitted_at);
+  }
+  return submissions;
+}
+
+void drop_outdated_waiting(View& view, const JobSubmissions& submissions) {
   std::erase_if(view.waiting, [&](const wire::TaskRow& row) {
     if (!row.job) return false;
     const JobRef& ref = *row.job;
     const JobRecord* job = view.state.jobs.get(ref.job);
-    return job == nullptr || job->state != JobState::active || ref.stage >= job->tasks.size() ||
+    if (job == nullptr || job->submitted_at != submissions.at(ref.job)) return true;
+    return job->state != JobState::active || ref.stage >= job->tasks.size() ||
            ref.index >= job->tasks[ref.stage].size() ||
            job->tasks[ref.stage][ref.index].attempt >= ref.attempt;
   });
