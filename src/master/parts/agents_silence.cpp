@@ -19,7 +19,7 @@ namespace {
 // While losses are suspended, each check reads about so many tasks of silent agents.
 constexpr std::size_t silent_tasks_read_max = 10'000;
 // Closing a session visits all tasks of its agent, so each check closes only this many.
-constexpr std::size_t silent_drops_max = 256;
+constexpr std::size_t silent_drops_max = 64;
 // Entries that are committed together are applied in one turn, which ends about so many tasks.
 constexpr std::size_t tasks_lost_at_once = 150;
 

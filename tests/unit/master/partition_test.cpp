@@ -106,7 +106,7 @@ TEST_CASE("a partition never makes discovery visit the tasks of all agents at on
   std::size_t total = 0;
   for (int second = 0; second < 30; ++second) {
     world.pass(1s);
-    CHECK(visited <= 256);
+    CHECK(visited <= 64);
     total += std::exchange(visited, 0);
   }
 
