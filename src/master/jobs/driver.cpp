@@ -8,6 +8,7 @@
 
 #include "api/model/format.hpp"
 #include "api/model/trouble_events.hpp"
+#include "master/jobs/round_budget.hpp"
 #include "master/shared_problems.hpp"
 #include "master/state/event_rules.hpp"
 
@@ -17,12 +18,7 @@ namespace {
 
 constexpr const char* long_waits_key = "long waits";
 constexpr Duration connect_again_after = std::chrono::seconds(1);
-// The node thread must not be busy with one round for longer: it also keeps the leadership.
-constexpr Duration round_max = std::chrono::milliseconds(25);
 constexpr std::size_t jobs_loaded_at_once = 1'000;
-// A round that has placed so many tasks ends sooner, because proposing them takes time, too.
-constexpr std::size_t launches_of_full_round = 500;
-constexpr Duration full_round_max = std::chrono::milliseconds(15);
 // Without a pause, the round's timer would spin and take the thread from the messages that it
 // awaits.
 constexpr Duration backlog_poll = std::chrono::milliseconds(5);
@@ -233,14 +229,11 @@ void JobScheduler::place(master::Timestamp at, master::Core& core, master::Effec
   };
   JobEffects wanted;
   wanted.launches.reserve(2 * last_launches_);  // Moving a spec takes long.
+  RoundBudget budget(begun);
   const Market market{
       .allocator = core.allocator(),
       .facts_of = facts_of,
-      .has_time =
-          [&] {
-            const bool is_full = wanted.launches.size() >= launches_of_full_round;
-            return host_.now() < begun + (is_full ? full_round_max : round_max);
-          },
+      .has_time = [&] { return budget.has_time(host_.now(), wanted.launches.size()); },
       .volumes = &core.volume_reports(),
       .reserved = &core.reserved_use(),
       .offered_ports = [&](const std::string& role,

@@ -1,6 +1,7 @@
 // Rounds skip waiting jobs until what they lack appears, and choose agents without a comparison.
 #include "api/model/format.hpp"
 #include "base/random.hpp"
+#include "master/jobs/round_budget.hpp"
 #include "tests/unit/jobs/world.hpp"
 
 namespace cluster::jobs {
@@ -79,6 +80,20 @@ JobSpec wide_job_of(std::size_t count) {
 }
 
 }  // namespace
+
+TEST_CASE("a round has time for launches however long its preparation took", "[jobs]") {
+  const auto launches_after = [](int preparation_ms) {
+    RoundBudget budget{Time()};
+    Time now{std::chrono::milliseconds(preparation_ms)};
+    std::size_t launches = 1;
+    for (; budget.has_time(now, launches); ++launches) now += std::chrono::milliseconds(1);
+    return launches;
+  };
+
+  CHECK(launches_after(1) == 25);
+  CHECK(launches_after(20) == 21);
+  CHECK(launches_after(200) == 26);
+}
 
 TEST_CASE("a job that needs a GPU reads only the agents that have some", "[jobs]") {
   const auto cost_among = [](int others) {
