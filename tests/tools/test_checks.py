@@ -166,10 +166,10 @@ class NewFiles(Tree):
         self.expect(tidy.check(self.root, "build"), "src/bad.cpp:2")
 
     @unittest.skipUnless(tidy.PROGRAM, "clang-tidy is not installed")
-    def test_tidy_checks_a_released_file_only_after_it_or_the_settings_change(self):
+    def test_tidy_checks_a_file_that_has_passed_only_after_it_or_the_settings_change(self):
         self.put("src/new.cpp", self.FAULT)
         self.commit()
-        self.put(tree.LAST_RELEASE_FILE, self.git("rev-parse", "HEAD"))
+        self.put(tidy.PASSED_FILE, self.git("rev-parse", "HEAD"))
         self.expect(tidy.check(self.root, "build"))
         self.put("src/new.cpp", "\n" + self.FAULT)
         self.expect(tidy.check(self.root, "build"), "src/new.cpp:2")

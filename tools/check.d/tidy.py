@@ -4,7 +4,7 @@
 Each file is checked with the definitions and include paths of the nearest source of the build. Files that a unity
 build compiles together are checked together, because parsing their includes takes most of the time. A file that has
 passed is checked again when it, .clang-tidy or the version of clang-tidy changes. The results are kept in the user's
-cache directory, so a fresh clone has them too. The files of the last release have passed with its .clang-tidy.
+cache directory, so a fresh clone has them too. The files of the commit in PASSED_FILE have passed with its .clang-tidy.
 """
 import concurrent.futures
 import hashlib
@@ -21,6 +21,8 @@ import compile_commands
 import tree
 
 PROGRAM = shutil.which("clang-tidy-19") or shutil.which("clang-tidy")
+# It names a commit for which CI has passed.
+PASSED_FILE = "tools/check.d/tidy_passed.txt"
 # clang 19 rejects two operators of Cap'n Proto 0.9. The checks run nevertheless.
 FOREIGN_ERROR = re.compile(r"\S*/capnp/blob\.h:.*invalid operands")
 
@@ -67,8 +69,8 @@ def problems_of(program: str, config: pathlib.Path, command: str,
 
 def unchecked_files(root: str) -> set[str]:
     names = set(tree.cpp_files_to_check(root))
-    if os.path.exists(os.path.join(root, tree.LAST_RELEASE_FILE)):
-        changed = tree.changed_files(root, tree.read(root, tree.LAST_RELEASE_FILE).strip())
+    if os.path.exists(os.path.join(root, PASSED_FILE)):
+        changed = tree.changed_files(root, tree.read(root, PASSED_FILE).strip())
         if changed is not None and ".clang-tidy" not in changed:
             names &= changed
     return names & set(tree.added_files(root, "clang-tidy")) if names else names

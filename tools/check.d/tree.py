@@ -10,8 +10,6 @@ CPP = (".cpp", ".hpp", ".h")
 # clang-tidy and mypy check only the files that this commit does not have.
 BASELINE = "73b64981085e9e51657a06b9b995402e3eaa5fd7"
 
-LAST_RELEASE_FILE = "tests/released/commit.txt"
-
 
 def git_names(root: str, command: str, *arguments: str) -> list[str] | None:
     """Returns the paths that a command of git lists, or None if it fails or git is not installed."""
