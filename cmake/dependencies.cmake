@@ -42,7 +42,9 @@ function(cluster_needs target scope)
     if(NOT DEFINED cluster_has_${name})
       message(FATAL_ERROR "${target} needs '${name}', which cmake/dependencies.cmake does not define")
     elseif(cluster_has_${name})
-      target_link_libraries(${target} ${scope} ${cluster_link_${name}})
+      if(cluster_link_${name})
+        target_link_libraries(${target} ${scope} ${cluster_link_${name}})
+      endif()
       continue()
     endif()
     if(NOT TARGET cluster_missing_${name})
@@ -124,6 +126,10 @@ target_compile_definitions(cluster_private_fmt INTERFACE
   "FMT_BEGIN_NAMESPACE=namespace fmt { inline namespace cluster_private {" "FMT_END_NAMESPACE=}}")
 list(APPEND cluster_link_fmt $<BUILD_INTERFACE:cluster_private_fmt>)
 cluster_dependency(fmt_library DEBIAN libfmt-dev FEDORA fmt-devel FOUND fmt_FOUND LINK fmt::fmt)
+
+# It generates the client's call table. The log, the registry and the allocator build without it.
+find_program(CLUSTER_PYTHON python3)
+cluster_dependency(python DEBIAN python3 FEDORA python3 FOUND CLUSTER_PYTHON)
 
 find_package(CLI11 QUIET)
 cluster_dependency(cli11 DEBIAN libcli11-dev FEDORA cli11-devel FOUND CLI11_FOUND LINK CLI11::CLI11)

@@ -13,3 +13,7 @@ cluster_layer(client COLD LINK ${features} cluster_client_advice cluster_lists c
 
 cluster_layer(client_core COLD LINK cluster_client_steps cluster_lists_core cluster_jobfile cluster_outputs cluster_net
               NEEDS fmt json)
+
+include(json/call_table.cmake)
+cluster_uses_call_table(cluster_client)
+cluster_uses_call_table(cluster_client_core)

@@ -1,4 +1,5 @@
 """The generated bindings follow the public headers."""
+import os
 import pathlib
 import re
 import shutil
@@ -18,6 +19,13 @@ def generate(root, *arguments):
 
 
 class Bindings(unittest.TestCase):
+    def call_table(self, root):
+        """Returns the folder of the files that the build generates."""
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        done = generate(root, "--call-table", folder)
+        self.assertEqual(0, done.returncode, done.stderr)
+        return folder / "client/json/generated"
+
     def tree_with(self, members, group="wall: Walls.\n  color=paint\n"):
         """Returns a copy of the headers, with one more method whose options have these members."""
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -34,15 +42,29 @@ class Bindings(unittest.TestCase):
         done = generate(ROOT, "--check")
         self.assertEqual(0, done.returncode, done.stderr)
         declared = re.findall(r"^  (?:Op|Stream)<.*?>\s(\w+)\(", (ROOT / "include/cluster/client.hpp").read_text(), re.M)
-        table = "".join(path.read_text() for path in ROOT.glob("src/client/json/generated/*"))
+        table = (self.call_table(ROOT) / "all.inc").read_text()
         self.assertCountEqual(declared, re.findall(r"\(client\.(\w+)\(", table))
+
+    def test_the_call_table_follows_the_headers_and_leaves_equal_files_alone(self):
+        root = self.tree_with("bool is_wet = false;")
+        table = self.call_table(root)
+        self.assertIn('"paint", .refusal', (table / "http_methods.inc").read_text())
+        self.assertFalse((root / "bindings").exists())
+        for path in table.iterdir():
+            os.utime(path, (0, 0))
+
+        header = root / "include/cluster/client.hpp"
+        header.write_text(header.read_text().replace("is_wet", "is_dry"))
+        self.assertEqual(0, generate(root, "--call-table", table.parents[2]).returncode)
+
+        self.assertIn("plain.is_dry", (table / "all.inc").read_text())
+        self.assertEqual(["all.inc"], [path.name for path in table.iterdir() if path.stat().st_mtime])
 
     def test_a_new_method_reaches_each_language_with_defaults_and_comments(self):
         root = self.tree_with("Duration drying = std::chrono::minutes(2);  // For each coat; see {x}.")
         self.assertEqual(0, generate(root).returncode)
         for name, wanted in (("python/pylibcluster/_calls/walls.py", r"from_: str,.*drying: Seconds = 120,.*each coat"),
                              ("python/pylibcluster/_sync_calls/walls.py", r"  def paint\("),
-                             ("../src/client/json/generated/http_methods.inc", r'"paint", \.refusal'),
                              ("go/client_walls.go", r"// Paint paints a wall.*options \.\.\.PaintOptions\) error"),
                              ("go/group_wall_api.go", r"// Color paints a wall.*\.Paint\(ctx, from, options\.\.\.\)"),
                              ("python/pylibcluster/_calls/wall_api.py", r"a wall\.\s+color = Alias\(WallsCalls.paint"),
@@ -54,7 +76,7 @@ class Bindings(unittest.TestCase):
         shutil.copy(ROOT / GROUPS, root / GROUPS)
         done = generate(root, "--check")
         self.assertEqual(1, done.returncode)
-        self.assertRegex(done.stderr, r"(?s)client_walls.go.*all.inc")
+        self.assertRegex(done.stderr, r"(?s)client_walls.go.*wall_api.hpp")
 
     def test_the_version_reaches_each_language(self) -> None:
         root = self.tree_with("bool is_wet = false;")
@@ -65,7 +87,7 @@ class Bindings(unittest.TestCase):
             self.assertIn('= "4.5.6"', (root / "bindings" / name).read_text())
 
     def test_each_method_is_offered_over_http_or_listed_in_the_manual(self):
-        table = (ROOT / "src/client/json/generated/http_methods.inc").read_text()
+        table = (self.call_table(ROOT) / "http_methods.inc").read_text()
         manual = (ROOT / "docs/library/http-clients.md").read_text()
         grouped = {flat: f"{section.split()[0]}.{name}"
                    for section in (ROOT / "docs/reference/client-calls.md").read_text().split("\n## ")

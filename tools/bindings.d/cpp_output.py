@@ -65,29 +65,31 @@ def public_shapes(types: list[Type]) -> list[str]:
     return [f"template const Shape& public_shape<{one.cpp}>();" for one in types if one.kind == "record"]
 
 
+def calls_of(subject: str, methods: list[Method]) -> list[str]:
+    return [f"static void add_{subject}_calls(std::vector<Method>& table) {{",
+            f'  const char* const subject = "{methods[0].section}";', "  Method* method = nullptr;",
+            *(line for method in methods for line in entry(method)), "}", ""]
+
+
+def with_shapes(lines: list[str], types: list[Type]) -> list[str]:
+    return ["namespace cluster::client_json {", "", *lines, "}  // namespace cluster::client_json", "",
+            "namespace cluster::cluster_detail {", "", *public_shapes(types), "", "}  // namespace cluster::cluster_detail"]
+
+
 def files(api: Api) -> dict[str, str]:
+    """Returns the texts by the names under which sources include them. src/client/json/call_table.cmake lists these."""
     every = [one for types in api.types_by_subject().values() for one in types]
     noted_names = reachable([one for one in every if one.name in NOTED])
     noted = [one for one in every if one.name in noted_names]
     others = [one for one in every if one.name not in noted_names]
-    parts = {"noted_declarations": [f"void describe(Type&, const {one.cpp}&);" for one in noted]}
-    parts |= {subject: [line for one in types for line in description(one)]
-              for subject, types in api.types_by_subject({one.name for one in others}).items()}
-    for subject, methods in api.methods_by_subject().items():
-        parts[f"{subject}_calls"] = [
-            f"static void add_{subject}_calls(std::vector<Method>& table) {{",
-            f'  const char* const subject = "{methods[0].section}";', "  Method* method = nullptr;",
-            *(line for method in methods for line in entry(method)), "}"]
-    parts["all"] = [
-        "namespace cluster::client_json {", "", *(f'#include "{FOLDER}/{name}.inc"' for name in parts), "",
-        "static std::vector<Method> make_table() {", "  std::vector<Method> table;",
-        *(f"  add_{subject}_calls(table);" for subject in api.methods_by_subject()), "  return table;", "}", "",
-        "}  // namespace cluster::client_json", "", "namespace cluster::cluster_detail {", "",
-        *public_shapes(others), "", "}  // namespace cluster::cluster_detail"]
-    parts["noted_records"] = [
-        "namespace cluster::client_json {", "", f'#include "{FOLDER}/noted_declarations.inc"', "",
-        *(line for one in noted for line in description(one, linkage="")),
-        "}  // namespace cluster::client_json", "", "namespace cluster::cluster_detail {", "",
-        *public_shapes(noted), "", "}  // namespace cluster::cluster_detail"]
-    parts["http_methods"] = [http_entry(method) for method in api.methods]  # The gateway includes this one.
-    return {f"src/{FOLDER}/{name}.inc": file_text("//", ["", *lines]) for name, lines in parts.items()}
+    declarations = [*(f"void describe(Type&, const {one.cpp}&);" for one in noted), ""]
+    subjects = api.methods_by_subject()
+    table = [*(line for one in others for line in description(one)),
+             *(line for subject, methods in subjects.items() for line in calls_of(subject, methods)),
+             "static std::vector<Method> make_table() {", "  std::vector<Method> table;",
+             *(f"  add_{subject}_calls(table);" for subject in subjects), "  return table;", "}", ""]
+    noted_lines = [line for one in noted for line in description(one, linkage="")]
+    parts = {"all": with_shapes(declarations + table, others),
+             "noted_records": with_shapes(declarations + noted_lines, noted),
+             "http_methods": [http_entry(method) for method in api.methods]}  # The gateway includes this one.
+    return {f"{FOLDER}/{name}.inc": file_text("//", ["", *lines]) for name, lines in parts.items()}

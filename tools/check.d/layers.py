@@ -91,6 +91,8 @@ def resolve(root, path, header):
             return name
     if header.startswith("schema/") and header.endswith(".capnp.h"):
         return header  # A generated header.
+    if header.startswith("client/json/generated/"):
+        return "src/" + header  # The build writes it, and it belongs to that layer.
     return None
 
 
@@ -100,6 +102,8 @@ def hidden_header(root: str, table: Table, path: str, folders: list[str]) -> str
     for name in reached:
         if tree.matches(table.layer_of(name) or "", folders):
             return name
+        if not os.path.isfile(os.path.join(root, name)):
+            continue  # The build generates it.
         targets = {resolve(root, name, header) for _, header in INCLUDE.findall(tree.read(root, name))}
         reached += sorted(targets - {None, *reached})
     return None

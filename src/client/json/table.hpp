@@ -1,4 +1,4 @@
-// All methods of `Client` by name. tools/bindings generates the entries from the public headers.
+// All methods of `Client` by name. The build generates the entries from the public headers.
 #pragma once
 
 #include <functional>
