@@ -40,17 +40,35 @@ def task_processes(cluster: Cluster, task: str) -> dict[int, int]:
     return found
 
 
+def copy_programs(build: pathlib.Path, directory: pathlib.Path) -> pathlib.Path:
+    """Returns a folder with copies, so that the build may be relinked during the run."""
+    programs = (directory / "new").resolve()
+    programs.mkdir()
+    for name in upgrade_release.PROGRAMS:
+        shutil.copy(build / "apps/cluster" / name, programs)
+    return programs
+
+
+def masters_agree(cli: Operator, count: int) -> bool:
+    rows = cli.rows("masters")
+    states = {(row.get("applied"), row.get("digest")) for row in rows}
+    return len(rows) == count and len(states) == 1 and all(states.pop())
+
+
+def await_newest_format(cli: Operator) -> str:
+    source = (steps.ROOT / "src/api/model/format.cpp").read_text()
+    [newest] = re.findall(r"define CLUSTER_STATE_FORMAT (\d+)", source)
+    until(lambda: re.search(rf"^cluster_registry_format\b.* {newest}$", cli.run("metrics"), re.M), 150,
+          f"the state has format {newest}")
+    return str(newest)
+
+
 class Upgrade:
     def __init__(self, cluster: Cluster, build: pathlib.Path, has_networks: bool) -> None:
         self.cluster = cluster
         self.has_networks = has_networks
-        # The programs are copied, so that the build may be relinked during the run.
-        programs = pathlib.Path(cluster.directory, "new").resolve()
-        programs.mkdir()
-        for name in upgrade_release.PROGRAMS:
-            shutil.copy(build / "apps/cluster" / name, programs)
         upgraded = copy.copy(cluster)
-        upgraded.program = str(programs / "cluster")
+        upgraded.program = str(copy_programs(build, pathlib.Path(cluster.directory)) / "cluster")
         self.old, self.new = Operator(cluster, COMMAND_SECONDS), Operator(upgraded, COMMAND_SECONDS)
         self.workload = Workload(self.old)
         if has_networks:
@@ -73,13 +91,8 @@ class Upgrade:
         expect(program_of(self.cluster.process_of(name)), self.new.cluster.program, f"the program of {name}")
         self.check(f"{name} is upgraded")
 
-    def masters_agree(self) -> bool:
-        rows = self.new.rows("masters")
-        states = {(row.get("applied"), row.get("digest")) for row in rows}
-        return len(rows) == len(self.cluster.daemons("masters")) and len(states) == 1 and all(states.pop())
-
     def check(self, step: str) -> None:
-        until(self.masters_agree, 90, "all masters have the same state")
+        until(lambda: masters_agree(self.new, len(self.cluster.daemons("masters"))), 90, "all masters have the same state")
         until(lambda: set(self.workload.tasks(self.new).values()) == {"running"}, 60, "all tasks are reported")
         for writer, reader in ((self.old, self.new), (self.new, self.old)):
             self.workload.write(writer)
@@ -90,12 +103,8 @@ class Upgrade:
                    "the processes of the tasks")
         print(f"{step}: {len(self.processes)} tasks keep their processes, none of {requests} requests failed", flush=True)
 
-    def await_newest_format(self) -> None:
-        source = (steps.ROOT / "src/api/model/format.cpp").read_text()
-        [newest] = re.findall(r"define CLUSTER_STATE_FORMAT (\d+)", source)
-        until(lambda: re.search(rf"^cluster_registry_format\b.* {newest}$", self.new.run("metrics"), re.M), 150,
-              f"the state has format {newest}")
-        self.check(f"format {newest} is in use")
+    def use_newest_format(self) -> None:
+        self.check(f"format {await_newest_format(self.new)} is in use")
         for cli in (self.old, self.new):
             output = cli.run("run", "--cpus", "0.01", "--volume", "late:/data", "--", "echo", "hello")
             expect(output.strip(), "hello", "the output of a new task on an old agent")
@@ -137,14 +146,15 @@ def run(build: pathlib.Path, cache: installation.Cache) -> None:
         upgrade = Upgrade(cluster, build, has_networks)
         upgrade.check(f"release {upgrade_release.NAME} runs")
         # A follower, the leader, and the other follower: each version leads a master of the other one.
-        leader = cluster.leader()
+        [leader] = until(lambda: [f"master-{one['id']}" for one in upgrade.new.rows("members", "list")
+                                  if one["state"] == "leads"], 60, "there is a leader")
         first, last = (master["name"] for master in cluster.daemons("masters") if master["name"] != leader)
         upgrade.replace(first)
         upgrade.replace(leader)
         upgrade.new.run("members", "transfer", first.removeprefix("master-"))
         upgrade.check(f"{first} leads")
         upgrade.replace(last)
-        upgrade.await_newest_format()
+        upgrade.use_newest_format()
         for agent in cluster.daemons("agents"):
             upgrade.replace(agent["name"])
         upgrade.retire_old_tasks()

@@ -14,6 +14,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 COMMIT = (ROOT / "tests/released/commit.txt").read_text().strip()
 NAME = COMMIT[:8]
 PROGRAMS = ("cluster", "cluster-supervisor")
+SHARDS = "examples/sqlite_shards"
 
 
 def build(cache: installation.Cache) -> pathlib.Path:
@@ -22,8 +23,9 @@ def build(cache: installation.Cache) -> pathlib.Path:
     cache.path.mkdir(parents=True, exist_ok=True)
     with open(release.with_suffix(".lock"), "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not release.exists():
+        if not (release / SHARDS).exists():
             require_commit()
+            shutil.rmtree(release, ignore_errors=True)
             source = release.with_suffix(".source")
             # The rename comes last, so an interrupted build leaves no release.
             compile_in(source).rename(release)
@@ -41,6 +43,8 @@ def require_commit() -> None:
 
 def compile_in(source: pathlib.Path) -> pathlib.Path:
     """Returns a directory below `source` that has only the programs."""
+    if not os.path.exists("/usr/include/sqlite3.h"):
+        raise installation.Missing("install the Debian package libsqlite3-dev")
     shutil.rmtree(source, ignore_errors=True)
     source.mkdir()
     log = source / "build.log"
@@ -49,7 +53,7 @@ def compile_in(source: pathlib.Path) -> pathlib.Path:
     for command in (["git", "-C", str(ROOT), "archive", "--output", str(source / "source.tar"), COMMIT],
                     ["tar", "-xf", "source.tar"],
                     ["cmake", "--preset", "dev", "-DCLUSTER_UNITY=ON"],
-                    ["ninja", "-C", "build/dev", "-j", jobs, "cluster_program"]):
+                    ["ninja", "-C", "build/dev", "-j", jobs, "cluster_program", "sqlite_shards"]):
         with open(log, "ab") as output, subprocess.Popen(command, cwd=source, stdout=output, stderr=output) as process:
             try:
                 code = process.wait()
@@ -59,7 +63,7 @@ def compile_in(source: pathlib.Path) -> pathlib.Path:
             raise local_mesos.Failure(f"{log.read_text(errors='replace')[-3000:]}\nrelease {NAME}, which needs "
                                       f"Debian 12, does not build: {' '.join(command)}: exit code {code}")
     result = source / "programs"
-    (result / "apps/cluster").mkdir(parents=True)
-    for program in PROGRAMS:
-        shutil.copy(source / "build/dev/apps/cluster" / program, result / "apps/cluster")
+    for program in (*(f"apps/cluster/{name}" for name in PROGRAMS), SHARDS):
+        (result / program).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(source / "build/dev" / program, result / program)
     return result

@@ -63,6 +63,14 @@ def succeeded_jobs(cli: Operator) -> set[str]:
     return {job["id"] for job in cli.rows("jobs") if job["state"] == "succeeded"}
 
 
+def count_requests(cli: Operator, client: str) -> int:
+    """Fails if a request of this `CLIENT` has."""
+    lines = cli.run("logs", client).split("\n")[:-1]
+    lines = lines[lines.index("ok"):]  # The release may start a task before its routes exist.
+    expect([line for line in lines if line != "ok"], [], f"failed requests of {client}")
+    return len(lines)
+
+
 class Workload:
     def __init__(self, cli: Operator) -> None:
         self.directory = pathlib.Path(cli.cluster.directory)
@@ -124,14 +132,9 @@ class Workload:
         def runs() -> set[str]:
             return {job for job in succeeded_jobs(cli) if job.startswith("tick")}
 
-        def requests(client: str) -> int:
-            lines = cli.run("logs", client).split("\n")[:-1]
-            lines = lines[lines.index("ok"):]  # The release may start a task before its routes exist.
-            expect([line for line in lines if line != "ok"], [], f"failed requests of {client}")
-            return len(lines)
-
-        before = {client: requests(client) for client in self.clients}
+        before = {client: count_requests(cli, client) for client in self.clients}
         earlier_runs = runs()
         until(lambda: runs() - earlier_runs, 90, "the schedule runs again")
-        until(lambda: all(requests(client) > count for client, count in before.items()), 60, "all clients continue")
+        until(lambda: all(count_requests(cli, client) > count for client, count in before.items()), 60,
+              "all clients continue")
         return sum(before.values())

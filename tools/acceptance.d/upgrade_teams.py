@@ -1,0 +1,105 @@
+"""Upgrades a secure cluster of the last release, and a sharded log beside it, one process at a time and under load."""
+from __future__ import annotations
+
+import copy
+import os
+import pathlib
+import shutil
+import signal
+import sys
+
+import compose_shop
+import installation
+import machines
+import team_machines
+import upgrade
+import upgrade_release
+from local_mesos import Failure, Operator, until
+from upgrade_shards import HOSTS, ShardedLog
+from upgrade_team_workload import PROJECT, TeamWorkload
+from upgrade_workload import expect
+
+
+def with_program(user: Operator, program: pathlib.Path) -> Operator:
+    cluster = copy.copy(user.cluster)
+    cluster.program = str(program)
+    return Operator(cluster, upgrade.COMMAND_SECONDS)
+
+
+class TeamUpgrade:
+    def __init__(self, cluster: team_machines.TeamCluster, programs: pathlib.Path, shards: ShardedLog) -> None:
+        self.cluster, self.programs, self.shards = cluster, programs, shards
+        self.old_member = Operator(cluster, upgrade.COMMAND_SECONDS)
+        self.member = with_program(self.old_member, programs / "cluster")
+        self.admin = with_program(cluster.admin, programs / "cluster")
+        self.workload = TeamWorkload(self.old_member, cluster.admin)
+        self.grants = cluster.admin.rows("rights")
+
+    def check(self, step: str) -> None:
+        until(lambda: upgrade.masters_agree(self.admin, len(machines.MACHINES)), 90, "all masters have the same state")
+        until(lambda: [one["state"] for one in self.admin.rows("agents")] == ["registered"] * len(machines.MACHINES), 90,
+              "all agents are registered")
+        for member in (self.old_member, self.member):
+            self.workload.check(member)
+        expect(self.cluster.admin.rows("rights"), self.grants, "the grants")
+        requests = self.workload.check_progress(self.member, self.admin)
+        self.shards.check_progress()
+        print(f"{step}: the tasks and backups continue, none of {requests} requests failed", flush=True)
+
+    def replace(self, name: str) -> None:
+        machine = self.cluster.network[name]
+        machine.stop()
+        machine.environment["PATH"] = f"{self.programs}:/usr/sbin:/usr/bin"
+        machine.start("cluster node", last_words="")
+        until(lambda: machine.attempt("readlink /proc/$(pgrep -ox cluster)/exe").stdout.strip() == self.member.cluster.program,
+              60, f"{name} runs this build")
+        self.check(f"{name} is upgraded")
+
+    def run(self) -> None:
+        self.check(f"release {upgrade_release.NAME} runs")
+        # A follower, the leader, and the other follower: each version leads a master of the other one.
+        leader = self.cluster.leader()
+        first, last = (name for number in machines.MACHINES if (name := f"master-{number}") != leader)
+        for host, name in zip(HOSTS, (first, leader, last), strict=True):
+            if name == last:
+                self.admin.run("members", "transfer", first.removeprefix("master-"))
+                self.check(f"{first} leads")
+            self.shards.upgrade(host)
+            self.replace(name)
+        upgrade.await_newest_format(self.admin)
+        self.check("the newest format is in use")
+        for number in machines.MACHINES:
+            self.replace(f"agent-{number}")
+        self.shards.finish()
+        self.member.run("restart", "--wait", "web")
+        self.workload.check_progress(self.member, self.admin)
+        self.workload.restore(self.member, self.admin)
+        print("the backups of the release are restored", flush=True)
+
+
+def main() -> None:
+    signal.signal(signal.SIGTERM, compose_shop.end)
+    release, build = map(pathlib.Path, sys.argv[1:])
+    machines.go_apart()
+    with team_machines.team_cluster(release) as cluster:
+        cluster.create("")
+        cluster.invite(PROJECT)
+        cluster.await_voters()
+        programs = upgrade.copy_programs(build, cluster.network.directory)
+        example = pathlib.Path(shutil.copy(build / upgrade_release.SHARDS, programs))
+        with ShardedLog(cluster.network.directory, release / upgrade_release.SHARDS, example) as shards:
+            shards.start()
+            TeamUpgrade(cluster, programs, shards).run()
+
+
+def run(build: pathlib.Path, cache: installation.Cache) -> None:
+    if os.geteuid() != 0:
+        raise installation.Missing("only an agent of root gives tasks a network of their own")
+    installation.require(nft="nftables")
+    if not all((build / program).exists() for program in ("apps/cluster/cluster", upgrade_release.SHARDS)):
+        raise Failure(f"programs are missing in {build}: build the targets cluster_program and sqlite_shards")
+    machines.run_apart(__file__, str(upgrade_release.build(cache)), str(build))
+
+
+if __name__ == "__main__":
+    main()
