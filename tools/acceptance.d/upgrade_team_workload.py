@@ -74,14 +74,16 @@ class TeamWorkload:
 
     def await_backups(self, member: Operator, admin: Operator) -> str:
         """Waits for new scheduled backups of the volume and of the masters. Returns the time of the former."""
-        now, file = time.time(), json.loads(admin.run("backup-schedule", "--json"))["file"]
+        def masters_backup() -> str:
+            file: str = json.loads(admin.run("backup-schedule", "--json"))["file"]
+            return file
+        now, file = time.time(), masters_backup()
 
         def volume_backup() -> str:
             taken: str = member.rows("volumes", "protection", "store")[0]["backed_up_at"]
             return taken if taken and seconds_of(taken) > now else ""
         taken = until(volume_backup, 120, "the volume is backed up again")
-        until(lambda: json.loads(admin.run("backup-schedule", "--json"))["file"] != file, 120,
-              "the masters are backed up again")
+        until(lambda: masters_backup() != file, 120, "the masters are backed up again")
         return taken
 
     def check(self, member: Operator) -> None:
