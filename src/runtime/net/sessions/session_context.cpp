@@ -107,7 +107,7 @@ std::shared_ptr<void> SessionContext::count_anonymous(const std::string& host) {
 }
 
 void SessionContext::flush_later(std::shared_ptr<TcpSession> session) {
-  if (session->uses_backlog()) return backlog.flush_later(std::move(session));
+  if (SocketBacklog* backlog = session->backlog()) return backlog->flush_later(std::move(session));
   to_flush_.push_back(std::move(session));
   if (to_flush_.size() == 1) asio::post(io, [this] { flush_now(); });
 }

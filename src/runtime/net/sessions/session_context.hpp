@@ -138,7 +138,9 @@ class SessionContext {
   std::vector<char> plain_buffer;  // Decrypted data of the current read; empty without TLS.
   std::string cipher_spare;        // Memory for encrypted data that is not sent yet.
   std::vector<Bytes> payloads;     // The messages of the current read; kept to reuse its memory.
-  SocketBacklog backlog{io};
+  // Pings must not wait behind long responses, or a busy master and its agents give each other up.
+  SocketBacklog agents_backlog{io};
+  SocketBacklog requests_backlog{io};
 
  private:
   void look_at_acks();

@@ -207,14 +207,27 @@ void TcpSession::note_address(bool has_worked) {
   dialing_.reset();
 }
 
-bool TcpSession::uses_backlog() const {
-  return context_.counters.sessions.get() >= SocketBacklog::sessions_min && state_ == State::open &&
-         !is_busy_lane() && lane_ != runtime::Lane::uplink && peer().members.empty();
+SocketBacklog* TcpSession::backlog() const {
+  const bool is_between_members = !peer().members.empty() && !is_deferrable(priority_);
+  if (context_.counters.sessions.get() < SocketBacklog::sessions_min || state_ != State::open ||
+      is_busy_lane() || lane_ == runtime::Lane::uplink || is_between_members)
+    return nullptr;
+  const bool has_pings = lane_ == runtime::Lane::agent || lane_ == runtime::Lane::standby;
+  return has_pings ? &context_.agents_backlog : &context_.requests_backlog;
+}
+
+bool TcpSession::enter_backlog() {
+  SocketBacklog* wanted = has_received() ? nullptr : backlog();
+  if (wanted == nullptr || !wanted->add(socket_.get(), shared_from_this())) return false;
+  watcher_ = wanted;
+  socket_.stop_watching();
+  return true;
 }
 
 void TcpSession::wait_readable() {
+  if (watcher_ != nullptr || enter_backlog()) return;
   auto read = [self = shared_from_this()](const asio::error_code&) {
-    if (self->uses_backlog()) return self->context_.backlog.read_later(self);
+    if (self->enter_backlog()) return;
     if (self->state_ != State::greeting || !self->tls_) return self->on_readable();
     self->queue_handshake_step();
   };
@@ -390,10 +403,14 @@ void TcpSession::wait_writable() {
   const Duration refill = state_ == State::open ? refill_interval_of(socket_.get()) : Duration();
   if (refill > Duration()) set_timer(refill);
   if (std::exchange(is_blocked_, true)) return;
-  socket_.wait_writable([self = shared_from_this()](const asio::error_code&) {
-    self->is_blocked_ = false;
-    self->flush();
-  });
+  if (watcher_ != nullptr) return watcher_->wait_writable(socket_.get());
+  socket_.wait_writable(
+      [self = shared_from_this()](const asio::error_code&) { self->on_writable(); });
+}
+
+void TcpSession::on_writable() {
+  is_blocked_ = false;
+  flush();
 }
 
 // Used after our close, or after a refusal: no handler is called any more.
@@ -428,6 +445,7 @@ void TcpSession::part(Error why) {
 
 void TcpSession::fail_later(Error why) {
   state_ = State::failing;
+  if (watcher_ != nullptr) watcher_->remove(socket_.get());
   queue_.clear();
   asio::post(context_.io, [self = shared_from_this(), why = std::move(why)]() mutable {
     self->fail(std::move(why));
@@ -445,6 +463,7 @@ void TcpSession::finish() {
   state_ = State::over;
   ++timer_round_;
   timer_.cancel();
+  if (watcher_ != nullptr) watcher_->remove(socket_.get());
   socket_.close();
   if (hosted_) hosted_->dial.reset();
   dialing_.reset();

@@ -9,8 +9,8 @@
 // socket that has unread bytes resets the connection, and the peer would lose data that it has not
 // read yet.
 //
-// Pending Asio handlers keep a session alive. It may outlive its transport that way, but is unused
-// then.
+// Pending Asio handlers, or its backlog, keep a session alive. It may outlive its transport that
+// way, but is unused then.
 #pragma once
 
 #include <cstddef>
@@ -53,7 +53,8 @@ class TcpSession : public std::enable_shared_from_this<TcpSession> {
   // Writes queued data until the socket accepts no more. Calls no handler.
   void flush();
   void on_readable();
-  bool uses_backlog() const;  // True if its reads and writes give way to those of members.
+  void on_writable();
+  SocketBacklog* backlog() const;  // Null unless its reads and writes give way to those of members.
 
   // Returns true if no sent data waits for an acknowledgement. Ends the session if the peer's
   // machine has been silent for too long.
@@ -90,6 +91,7 @@ class TcpSession : public std::enable_shared_from_this<TcpSession> {
   void greet();
 
   // Reading.
+  bool enter_backlog();  // Returns false if Asio continues to watch the socket.
   void wait_readable();
   void on_bytes(ByteView);
   void on_preamble(const wire::Preamble&);
@@ -150,6 +152,7 @@ class TcpSession : public std::enable_shared_from_this<TcpSession> {
   std::shared_ptr<void> counted_;  // See `SessionContext::count_anonymous`.
 
   WatchedSocket socket_;
+  SocketBacklog* watcher_ = nullptr;  // Null: Asio watches the socket.
   asio::steady_timer timer_;
   std::uint64_t timer_round_ = 0;
   std::unique_ptr<Dialing> dialing_;  // Kept until the peer has sent its preamble.

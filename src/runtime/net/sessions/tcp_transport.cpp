@@ -29,7 +29,8 @@ TcpTransport::TcpTransport(asio::io_context& io, const Logger& logger, const Sec
 
 TcpTransport::~TcpTransport() {
   context_.flush_now();
-  context_.backlog.flush_now();
+  context_.agents_backlog.flush_now();
+  context_.requests_backlog.flush_now();
   for (auto& [id, session] : sessions_) session->abandon();
   for (auto& [id, listener] : listeners_) {
     listener->is_open = false;

@@ -12,9 +12,13 @@ bool WatchedSocket::watch(Descriptor socket) {
   return !failure;
 }
 
+void WatchedSocket::stop_watching() {
+  if (stream_.is_open()) stream_.release();
+}
+
 void WatchedSocket::close() {
-  if (!stream_.is_open()) return;
-  stream_.release();
+  stop_watching();
+  if (socket_.get() < 0) return;
   ::shutdown(socket_.get(), SHUT_RDWR);
   socket_.close();
 }

@@ -34,6 +34,9 @@ class WatchedSocket {
     stream_.async_wait(asio::posix::stream_descriptor::wait_write, std::move(f));
   }
 
+  // Leaves the watching to the caller. Pending waits end as if the socket had been closed.
+  void stop_watching();
+
   // Ends the connection, or stops listening, even if another process has a copy of the socket.
   void close();
 
