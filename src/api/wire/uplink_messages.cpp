@@ -27,6 +27,7 @@ Bytes encode(const UplinkBatch& batch) {
   out.number(batch.sender.value());
   out.number(batch.term);
   out.number(batch.share);
+  out.byte(batch.is_admitting ? 1 : 0);
   out.number(batch.records.size());
   for (const UplinkRecord& record : batch.records) {
     out.byte(static_cast<std::uint8_t>(record.kind));
@@ -57,6 +58,7 @@ Result<UplinkBatch> decode_uplink_batch(ByteView bytes) {
   batch.sender = NodeId(in.number());
   batch.term = in.number();
   batch.share = in.number();
+  batch.is_admitting = in.flag();
   const std::size_t count = in.count();
   batch.records.resize(count <= uplink_records_max ? count : in.fail());
   for (UplinkRecord& record : batch.records) {

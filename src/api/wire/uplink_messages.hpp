@@ -38,8 +38,9 @@ struct UplinkRecord {
 struct UplinkBatch {
   ClusterUid cluster{};
   NodeId sender{};
-  std::uint64_t term = 0;   // From the leader. 0: it does not serve agents yet.
-  std::uint64_t share = 0;  // From the leader: this home's even share of all agents.
+  std::uint64_t term = 0;     // From the leader. 0: it does not serve agents yet.
+  std::uint64_t share = 0;    // From the leader: this home's even share of all agents.
+  bool is_admitting = false;  // From the leader: many agents, of any home, have yet to register.
   std::vector<UplinkRecord> records{};
   friend bool operator==(const UplinkBatch&, const UplinkBatch&) = default;
 };

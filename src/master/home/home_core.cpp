@@ -136,10 +136,10 @@ void HomeCore::on_uplink_open(Time now) {
 void HomeCore::on_uplink_batch(Time now, const wire::UplinkBatch& batch, HomeEffects& effects) {
   uplink_.heard_at = now;
   uplink_.share = batch.share;
+  if (uplink_.term == 0 || batch.is_admitting) uplink_.admitting_at = now;
   // The leader closes its uplinks when its core stops, so each has only one term.
   if (uplink_.term == 0 && batch.term != 0) {
     uplink_.term = batch.term;
-    uplink_.ready_at = now;
     for (const auto& [id, connection] : connections_) {
       if (connection.state == State::waiting) open_channel(id);
       if (connection.state != State::direct) notify(now, id, NoticeKind::status, effects);
@@ -272,10 +272,7 @@ void HomeCore::dismiss_overdue(Time now, HomeEffects& effects) {
 void HomeCore::shed(Time now, HomeEffects& effects) {
   const std::uint64_t kept = uplink_.share + uplink_.share / 8 + surplus_max;
   if (uplink_.term == 0 || agents() <= kept) return;
-  if (now < uplink_.ready_at + options_.silence_max() * shedding_delay_factor) return;
-  // A slow leader may need longer than that to invite all agents.
-  const auto waits = [](const auto& one) { return one.second.state == State::waiting; };
-  if (std::cmp_greater(std::ranges::count_if(connections_, waits), moves_per_tick)) return;
+  if (now < uplink_.admitting_at + options_.silence_max() * shedding_delay_factor) return;
   std::uint64_t left = std::min<std::uint64_t>(agents() - kept, moves_per_tick);
   auto next = connections_.upper_bound(last_shed_);
   for (; next != connections_.end() && left > 0; ++next) {

@@ -75,7 +75,7 @@ class HomeCore {
     std::uint64_t share = 0;
     Time heard_at{};
     Time sent_at{};
-    Time ready_at{};
+    Time admitting_at{};  // When the term began, or the leader last had many agents to admit.
     Endpoint endpoint{};
     Multiplexer queues{};
     std::unordered_map<wire::HomeChannel, SessionId> sessions{};

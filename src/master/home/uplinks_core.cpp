@@ -136,6 +136,7 @@ wire::UplinkBatch UplinksCore::take_batch(Time now, SessionId id, std::size_t ow
           .sender = options_.self,
           .term = view_.own_term,
           .share = share,
+          .is_admitting = arrivals() > arrivals_max,
           .records = uplink.queues.take_batch()};
 }
 
@@ -183,6 +184,12 @@ std::size_t UplinksCore::followers() const {
   return static_cast<std::size_t>(std::ranges::count_if(uplinks_, [this](const auto& one) {
     return one.second.home && one.second.home != options_.self;
   }));
+}
+
+std::size_t UplinksCore::arrivals() const {
+  std::size_t channels = 0;
+  for (const auto& [id, uplink] : uplinks_) channels += uplink.channels.size();
+  return channels - routes_.size() + invited_.size();
 }
 
 runtime::SessionId UplinksCore::forget(Uplink& uplink, wire::HomeChannel channel) {

@@ -38,6 +38,8 @@ class UplinksCore {
  public:
   using SessionId = runtime::SessionId;
   static constexpr std::size_t invitations_max = 256;  // So many may be unanswered.
+  // While more agents than this have yet to register, no home asks its agents to move.
+  static constexpr std::size_t arrivals_max = 64;
   static constexpr std::size_t uplinks_max = 64;
 
   explicit UplinksCore(const HomeOptions& options) : options_(options) {}
@@ -91,6 +93,7 @@ class UplinksCore {
   void on_record(Time now, Uplink&, const wire::UplinkRecord&, UplinkEffects&);
   void open_channel(Uplink&, const wire::UplinkRecord&) const;
   SessionId forget(Uplink&, wire::HomeChannel);  // Returns its session, if it has one.
+  std::size_t arrivals() const;  // Counts the agents that await or have not answered an invitation.
   void abort(Uplink&, wire::HomeChannel, UplinkEffects&);
 
   const HomeOptions options_;

@@ -41,8 +41,10 @@ struct Pair {
     while (home.has_output() || !leader.with_output().empty()) {
       if (home.has_output()) leader.on_batch(now, uplink, sent(home.take_batch(now)), up);
       leader.invite(now, up);
-      if (!leader.with_output().empty())
-        home.on_uplink_batch(now, sent(leader.take_batch(now, uplink, 0)), down);
+      for (const SessionId id : leader.with_output()) {
+        const wire::UplinkBatch batch = sent(leader.take_batch(now, id, 0));
+        if (id == uplink) home.on_uplink_batch(now, batch, down);
+      }
     }
   }
   void pass(Duration time, bool is_connected = true) {
@@ -298,8 +300,42 @@ TEST_CASE_METHOD(Pair, "a home sheds only its surplus, and not soon after an ele
 
   CHECK(moves_after(20s) == 0);
   CHECK(moves_after(20s) == std::min(surplus, HomeCore::moves_per_tick));
-  for (std::uint64_t id = 1000; id < 1020; ++id) REQUIRE(home.adopt(now, SessionId(id), {}, down));
-  CHECK(moves_after(1s) == 0);  // These agents still wait for their invitations.
+}
+
+TEST_CASE_METHOD(Pair, "no agent moves while those of another home wait to register", "[home]") {
+  const SessionId other_uplink(1001);
+  const SessionId first_agent(1);
+  for (std::uint64_t id = 1; id <= 1000; ++id) {
+    REQUIRE(home.adopt(now, SessionId(id), origin, down));
+    exchange();
+    accept(SessionId(id));
+    home.on_message(now, SessionId(id), Bytes("registration"), down);
+    down.sends.clear();
+  }
+  exchange();
+  leader.on_open(now, other_uplink, {.names = {}, .members = {NodeId(3)}}, true, up);
+  // So many agents come to the other home each second, and leave again before they register.
+  std::uint64_t last_channel = 0;
+  const auto pass_with_arrivals = [&](std::uint64_t count, int seconds) {
+    for (int second = 0; second < seconds; ++second) {
+      wire::UplinkBatch batch{.cluster = ClusterUid(5), .sender = NodeId(3)};
+      for (std::uint64_t i = 0; i < count; ++i) {
+        const wire::HomeChannel channel(++last_channel);
+        batch.records.push_back({wire::UplinkRecord::Kind::open, channel, wire::encode(origin)});
+      }
+      leader.on_batch(now, other_uplink, batch, up);
+      pass(1s);
+      for (wire::UplinkRecord& record : batch.records)
+        record.kind = wire::UplinkRecord::Kind::close;
+      leader.on_batch(now, other_uplink, batch, up);
+    }
+  };
+
+  pass_with_arrivals(400, 60);
+  pass_with_arrivals(UplinksCore::arrivals_max, 20);
+  CHECK(notices(first_agent, Notice::move).empty());
+  pass_with_arrivals(UplinksCore::arrivals_max, 20);
+  CHECK_FALSE(notices(first_agent, Notice::move).empty());
 }
 
 }  // namespace
