@@ -86,3 +86,24 @@ TEST_CASE("elections end although each takeover lasts longer than the timeout", 
   }
   CHECK(!settled.cluster.checker().violation());
 }
+
+TEST_CASE("a leader that is often late keeps its term through longer pauses", "[sim][scenario]") {
+  const std::uint64_t seed = GENERATE(1U, 2U, 3U);
+  CAPTURE(seed);
+  SettledLog settled(3, seed);
+  settled.run(seconds(1));
+  LogMember& leader = settled.leader();
+  const std::size_t terms = settled.cluster.terms();
+
+  for (const int pause : {450, 450, 450, 450, 1500}) {
+    settled.run(seconds(40));
+    settled.cluster.pause(leader, milliseconds(pause), false);
+  }
+  settled.run(seconds(5));
+
+  REQUIRE(settled.cluster.terms() == terms);
+  const bool has_recovered = GENERATE(false, true);
+  if (has_recovered) settled.run(seconds(120));
+  for (const LogMember* follower : settled.followers()) settled.cluster.cut(leader, *follower);
+  CHECK(replaces_leader_within(settled, leader, milliseconds(has_recovered ? 2500 : 8000)));
+}

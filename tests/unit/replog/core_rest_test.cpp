@@ -221,3 +221,15 @@ TEST_CASE("a leader at rest answers who asks whether it leads, without waking", 
 
   CHECK(member.hear(two, Resting{ballot(9)}).now.empty());
 }
+
+TEST_CASE("a rest or an outage does not lengthen the election timeout", "[replog][rest]") {
+  const Duration timeout = resting().election_timeout;
+  const bool has_rested = GENERATE(false, true);
+  Replica member = follower_at_rest();
+  if (!has_rested) member.hear(two, last_beat(3, false));
+
+  member.now += timeout * (has_rested ? 4 : 20);
+  member.hear(two, last_beat(4, false));
+
+  CHECK_FALSE(sent<PreVote>(member.tick(2 * timeout).now).empty());
+}

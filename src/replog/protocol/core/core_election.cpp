@@ -27,6 +27,7 @@ void Core::check_quorum(Time now, Effects& effects) {
   const Time due = check_at_;
   check_at_ = now + std::max(options_.heartbeat_interval, std::min(now - due, timeout));
   if (now - due >= timeout) backoff_.on_silence();
+  backoff_.on_delay(now, now - due);
   if (pipeline_->heard_by_quorum(now) + timeout > due) return;
   backoff_.on_silence();
   stop_leading(now, "no quorum was heard from", effects);
@@ -396,6 +397,8 @@ void Core::follow(Time now, NodeId leader, Ballot ballot, Effects& effects) {
       become_follower(now, "another member leads", effects);
     }
     role_ = Role::follower;
+    if (!is_resting()) backoff_.on_heartbeat(now);
+    backoff_.expect_heartbeat(now + options_.heartbeat_interval);
     postpone_election(now);
     election_at_ += backoff_.timeout(now) - options_.election_timeout;
   }

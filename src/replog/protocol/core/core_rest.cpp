@@ -41,6 +41,7 @@ void Core::wake(Time now) {
     heartbeat_at_ = now;
   } else {
     heard_leader_at_ = now;
+    backoff_.expect_heartbeat(time_never);
     postpone_election(now);
   }
 }

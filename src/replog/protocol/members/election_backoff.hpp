@@ -1,4 +1,4 @@
-// Lengthens the election timeout while one leader after another falls silent. Pure.
+// Lengthens the election timeout while leaders are slow. Pure.
 //
 // Taking over is the hardest work of a leader. If an overloaded machine needs longer than the
 // timeout for it, each successor would be deposed in the same way.
@@ -19,26 +19,50 @@ class ElectionBackoff {
   // The leader has died or resigned, so waiting longer would not have helped.
   void on_leader_gone() { is_gone_ = true; }
 
+  void expect_heartbeat(Time at) { heartbeat_due_at_ = at; }  // `time_never`: none is due.
+  void on_heartbeat(Time now) {
+    if (now > heartbeat_due_at_) on_delay(now, now - heartbeat_due_at_);
+  }
+  // The leader was late, but lives. A delay beyond the longest timeout was an outage, not overload.
+  void on_delay(Time now, Duration delay) {
+    if (delay < base_ / 2 || delay > timeout_max()) return;
+    on_trouble(now);
+    longest_delay_ = std::max(longest_delay_, delay);
+  }
+
   void on_new_term(Time now) {
-    if (is_stable(now)) silent_terms_ = 0;
+    on_trouble(now);
     if (was_silent_ && !is_gone_) silent_terms_ = std::min(silent_terms_ + 1, doublings_max + 1);
     was_silent_ = is_gone_ = false;
-    term_began_at_ = now;
+    heartbeat_due_at_ = time_never;
   }
 
   // A single silent leader is an ordinary failure, and changes nothing.
   Duration timeout(Time now) const {
-    return silent_terms_ < 2 || is_stable(now) ? base_ : base_ * (1 << (silent_terms_ - 1));
+    if (is_stable(now)) return base_;
+    const Duration doubled = base_ * (1 << std::max(silent_terms_ - 1, 0));
+    return std::clamp(longest_delay_ * delay_factor, doubled, timeout_max());
   }
 
  private:
   static constexpr int doublings_max = 3;
+  static constexpr int delay_factor = 4;
   static constexpr int stable_timeouts = 200;
 
-  bool is_stable(Time now) const { return term_began_at_ + base_ * stable_timeouts <= now; }
+  Duration timeout_max() const { return base_ * (1 << doublings_max); }
+  bool is_stable(Time now) const { return troubled_at_ + base_ * stable_timeouts <= now; }
+  void on_trouble(Time now) {
+    if (is_stable(now)) {
+      silent_terms_ = 0;
+      longest_delay_ = {};
+    }
+    troubled_at_ = now;
+  }
 
   Duration base_;
-  Time term_began_at_ = Time::min();
+  Time troubled_at_ = Time::min();  // When the term began, or its leader was last late.
+  Time heartbeat_due_at_ = time_never;
+  Duration longest_delay_{};
   int silent_terms_ = 0;
   bool was_silent_ = false;
   bool is_gone_ = false;
