@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import collections.abc
+import copy
 import json
 import os
 import pathlib
@@ -224,6 +225,18 @@ class Operator:
         if done.returncode != 0:
             raise Failure(f"{what}: exit code {done.returncode}\n{done.stderr}")
         return done.stdout
+
+    def with_program(self, program: pathlib.Path) -> Operator:
+        cluster = copy.copy(self.cluster)
+        cluster.program = str(program)
+        return Operator(cluster, self.seconds)
+
+    def leader(self) -> str:
+        """Like `Servers.leader`, but needs no Mesos adapter."""
+        def ask() -> str:
+            names = [f"master-{one['id']}" for one in self.rows("members", "list") if one["state"] == "leads"]
+            return next(filter(self.cluster.is_alive, names), "")
+        return until(ask, 60, "there is a leader")
 
     def rows(self, *arguments: str) -> list[dict[str, typing.Any]]:
         try:

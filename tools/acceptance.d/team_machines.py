@@ -77,10 +77,7 @@ class TeamCluster(local_mesos.Servers):
         return http.client.HTTPSConnection(server, timeout=10, context=context)
 
     def leader(self) -> str:
-        def ask() -> str:
-            names = [f"master-{one['id']}" for one in self.admin.rows("members", "list") if one["state"] == "leads"]
-            return next(filter(self.is_alive, names), "")
-        return local_mesos.until(ask, 60, "there is a leader")
+        return self.admin.leader()
 
     def is_alive(self, name: str) -> bool:
         node = self.network[name].node

@@ -2,7 +2,6 @@
 from __future__ import annotations
 
 import contextlib
-import copy
 import os
 import pathlib
 import re
@@ -67,9 +66,8 @@ class Upgrade:
     def __init__(self, cluster: Cluster, build: pathlib.Path, has_networks: bool) -> None:
         self.cluster = cluster
         self.has_networks = has_networks
-        upgraded = copy.copy(cluster)
-        upgraded.program = str(copy_programs(build, pathlib.Path(cluster.directory)) / "cluster")
-        self.old, self.new = Operator(cluster, COMMAND_SECONDS), Operator(upgraded, COMMAND_SECONDS)
+        self.old = Operator(cluster, COMMAND_SECONDS)
+        self.new = self.old.with_program(copy_programs(build, pathlib.Path(cluster.directory)) / "cluster")
         self.workload = Workload(self.old)
         if has_networks:
             upgrade_network.start(self.old, self.workload)
@@ -146,8 +144,7 @@ def run(build: pathlib.Path, cache: installation.Cache) -> None:
         upgrade = Upgrade(cluster, build, has_networks)
         upgrade.check(f"release {upgrade_release.NAME} runs")
         # A follower, the leader, and the other follower: each version leads a master of the other one.
-        [leader] = until(lambda: [f"master-{one['id']}" for one in upgrade.new.rows("members", "list")
-                                  if one["state"] == "leads"], 60, "there is a leader")
+        leader = upgrade.new.leader()
         first, last = (master["name"] for master in cluster.daemons("masters") if master["name"] != leader)
         upgrade.replace(first)
         upgrade.replace(leader)

@@ -17,18 +17,18 @@ PROGRAMS = ("cluster", "cluster-supervisor")
 SHARDS = "examples/sqlite_shards"
 
 
-def build(cache: installation.Cache) -> pathlib.Path:
-    """Returns a directory that has the release's programs at the same paths as a build directory."""
+def build(cache: installation.Cache, *examples: str) -> pathlib.Path:
+    """Returns a directory that has the release's programs, and these examples, at the same paths as a build directory."""
     release = cache.path.resolve() / f"release-{NAME}"
     cache.path.mkdir(parents=True, exist_ok=True)
     with open(release.with_suffix(".lock"), "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (release / SHARDS).exists():
+        if not all((release / one).exists() for one in ("apps", *examples)):
             require_commit()
             shutil.rmtree(release, ignore_errors=True)
             source = release.with_suffix(".source")
             # The rename comes last, so an interrupted build leaves no release.
-            compile_in(source).rename(release)
+            compile_in(source, *examples).rename(release)
             shutil.rmtree(source)
     return release
 
@@ -41,10 +41,8 @@ def require_commit() -> None:
                                    "use a full clone, or run `git fetch --unshallow` in a shallow one")
 
 
-def compile_in(source: pathlib.Path) -> pathlib.Path:
+def compile_in(source: pathlib.Path, *examples: str) -> pathlib.Path:
     """Returns a directory below `source` that has only the programs."""
-    if not os.path.exists("/usr/include/sqlite3.h"):
-        raise installation.Missing("install the Debian package libsqlite3-dev")
     shutil.rmtree(source, ignore_errors=True)
     source.mkdir()
     log = source / "build.log"
@@ -53,7 +51,7 @@ def compile_in(source: pathlib.Path) -> pathlib.Path:
     for command in (["git", "-C", str(ROOT), "archive", "--output", str(source / "source.tar"), COMMIT],
                     ["tar", "-xf", "source.tar"],
                     ["cmake", "--preset", "dev", "-DCLUSTER_UNITY=ON"],
-                    ["ninja", "-C", "build/dev", "-j", jobs, "cluster_program", "sqlite_shards"]):
+                    ["ninja", "-C", "build/dev", "-j", jobs, "cluster_program", *examples]):
         with open(log, "ab") as output, subprocess.Popen(command, cwd=source, stdout=output, stderr=output) as process:
             try:
                 code = process.wait()
@@ -63,7 +61,7 @@ def compile_in(source: pathlib.Path) -> pathlib.Path:
             raise local_mesos.Failure(f"{log.read_text(errors='replace')[-3000:]}\nrelease {NAME}, which needs "
                                       f"Debian 12, does not build: {' '.join(command)}: exit code {code}")
     result = source / "programs"
-    for program in (*(f"apps/cluster/{name}" for name in PROGRAMS), SHARDS):
+    for program in (*(f"apps/cluster/{name}" for name in PROGRAMS), *examples):
         (result / program).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(source / "build/dev" / program, result / program)
     return result

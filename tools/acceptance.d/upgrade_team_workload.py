@@ -3,16 +3,15 @@ from __future__ import annotations
 
 import datetime
 import json
-import pathlib
 import secrets
 import time
 
+import bare_machines
 import machines
 from local_mesos import Failure, Operator, until
 from upgrade_workload import CLIENT, SECRET, SERVER, count_requests, expect
 
 PROJECT, OTHER_PROJECT = "shop", "blog"
-BACKUP_FOLDER = "/var/lib/home"  # Each machine has its own.
 SERVICES = {
     "web": f"""
         instances = 2
@@ -34,12 +33,11 @@ def seconds_of(text: str) -> float:
 
 class TeamWorkload:
     def __init__(self, member: Operator, admin: Operator) -> None:
-        self.directory = pathlib.Path(member.cluster.directory)
         self.token = secrets.token_hex(8)
         self.values: list[str] = []  # The lines in the volume.
         admin.run("teams", "create", OTHER_PROJECT, "--member", "bob")
         admin.run("secrets", "set", f"{OTHER_PROJECT}~token", given="hidden")
-        admin.run("backup-schedule", "set", "--wait", "--schedule", "@every 15s", "--keep", "100", BACKUP_FOLDER)
+        admin.run("backup-schedule", "set", "--wait", "--schedule", "@every 15s", "--keep", "100", bare_machines.HOME)
         member.run("secrets", "set", "token", given=self.token)
         for name, settings in SERVICES.items():
             self.deploy(member, name, settings)
@@ -55,12 +53,9 @@ class TeamWorkload:
         self.first_backup = self.await_backups(member, admin)
         self.write(member)
         member.run("volumes", "backup", "--snapshot", "store.0.data", "store.tar.zst")
-        admin.run("backup", "masters.backup")
 
     def deploy(self, member: Operator, name: str, settings: str) -> None:
-        path = self.directory / f"{name}.toml"
-        path.write_text(f'name = "{name}"\nkind = "service"\ncpus = 0.1\nmem = 64\n{settings}')
-        member.run("deploy", "--wait", str(path))
+        member.run("deploy", "--wait", "-", given=f'name = "{name}"\nkind = "service"\ncpus = 0.1\nmem = 64\n{settings}')
 
     def running_tasks(self, member: Operator) -> set[str]:
         return {task["id"] for task in member.rows("tasks", "--open") if task["state"] == "running"}
@@ -93,6 +88,8 @@ class TeamWorkload:
         self.write(member)
         job = ("run", "--cpus", "0.1", "--mem", "32", "--set", SECRET.replace(" = ", "="), "--", "printenv", "TOKEN")
         expect(member.run(*job).strip(), self.token, "the secret in a new task")
+
+    def check_refusals(self, member: Operator) -> None:
         expect_refusal(member, "secrets", "remove", f"{OTHER_PROJECT}~token")
         expect_refusal(member, "quota", "set", PROJECT, "--limit", "cpus:100")
 
@@ -104,8 +101,8 @@ class TeamWorkload:
               "all clients continue")
         return sum(before.values())
 
-    def restore(self, member: Operator, admin: Operator) -> None:
-        """Reads each kind of backup that the release has written."""
+    def restore_volume(self, member: Operator) -> None:
+        """Reads each kind of a volume's backup that the release has written."""
         def expect_values(count: int, what: str) -> None:
             until(lambda: member.ready("store"), 90, "the store runs again")
             expect(self.read(member, "values"), self.values[:count], what)
@@ -114,14 +111,13 @@ class TeamWorkload:
         expect_values(1, "the volume from a scheduled backup of the release")
         member.run("volumes", "restore", "--force", "store.0.data", "store.tar.zst")
         expect_values(2, "the volume from an archive of the release")
-        admin.run("restore", "masters.backup", "--dir", "restored", "--listen", "127.0.0.1:7001")
 
 
 def expect_refusal(member: Operator, *arguments: str) -> None:
     try:
-        member.run(*arguments)
+        member.run(*arguments, "--json")
     except Failure as refusal:
-        if "lacks the" not in str(refusal):
+        if json.loads(str(refusal).splitlines()[-1])["code"] != "permission":
             raise
     else:
         raise Failure(f"a team's member may run cluster {' '.join(arguments)}")

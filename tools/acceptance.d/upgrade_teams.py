@@ -1,7 +1,6 @@
 """Upgrades a secure cluster of the last release, and a sharded log beside it, one process at a time and under load."""
 from __future__ import annotations
 
-import copy
 import os
 import pathlib
 import shutil
@@ -20,20 +19,19 @@ from upgrade_team_workload import PROJECT, TeamWorkload
 from upgrade_workload import expect
 
 
-def with_program(user: Operator, program: pathlib.Path) -> Operator:
-    cluster = copy.copy(user.cluster)
-    cluster.program = str(program)
-    return Operator(cluster, upgrade.COMMAND_SECONDS)
-
-
 class TeamUpgrade:
     def __init__(self, cluster: team_machines.TeamCluster, programs: pathlib.Path, shards: ShardedLog) -> None:
         self.cluster, self.programs, self.shards = cluster, programs, shards
         self.old_member = Operator(cluster, upgrade.COMMAND_SECONDS)
-        self.member = with_program(self.old_member, programs / "cluster")
-        self.admin = with_program(cluster.admin, programs / "cluster")
+        self.member = self.old_member.with_program(programs / "cluster")
+        self.admin = Operator(cluster.admin.cluster, upgrade.COMMAND_SECONDS).with_program(programs / "cluster")
         self.workload = TeamWorkload(self.old_member, cluster.admin)
         self.grants = cluster.admin.rows("rights")
+        self.services = {one["name"] for one in cluster.admin.rows("services")}
+        cluster.admin.run("backup", "masters.backup")
+        scheduled = cluster.network.directory.glob("master-*/*/masters-*.backup")
+        self.backups = {"manual": cluster.network.directory / "masters.backup",
+                        "scheduled": shutil.copy(max(scheduled, key=lambda one: one.stat().st_mtime), programs)}
 
     def check(self, step: str) -> None:
         until(lambda: upgrade.masters_agree(self.admin, len(machines.MACHINES)), 90, "all masters have the same state")
@@ -41,6 +39,7 @@ class TeamUpgrade:
               "all agents are registered")
         for member in (self.old_member, self.member):
             self.workload.check(member)
+        self.workload.check_refusals(self.member)  # The release prints no errors as JSON.
         expect(self.cluster.admin.rows("rights"), self.grants, "the grants")
         requests = self.workload.check_progress(self.member, self.admin)
         self.shards.check_progress()
@@ -54,6 +53,24 @@ class TeamUpgrade:
         until(lambda: machine.attempt("readlink /proc/$(pgrep -ox cluster)/exe").stdout.strip() == self.member.cluster.program,
               60, f"{name} runs this build")
         self.check(f"{name} is upgraded")
+
+    def restore_masters(self) -> None:
+        """Starts a master of this build from each of the release's backups, as the runbook says."""
+        network = self.cluster.network
+        for name in list(network):
+            network[name].power_off()
+        for kind, backup in self.backups.items():
+            machine = network[f"restored-{kind}"]
+            machine.environment["PATH"] = f"{self.programs}:/usr/sbin:/usr/bin"
+            shutil.copy(backup, machine.disk / "home/backup")
+            shutil.copy(network["master-1"].disk / "cluster/node/pki/secrets.key", machine.disk / "home")
+            machine.run(f"cluster restore backup --dir /var/lib/cluster/node --listen {machine.address}:7001")
+            machine.start("cluster create --no-agent --secrets-key secrets.key")
+            expect({one["name"] for one in machine.query("services")}, self.services, f"the services of the {kind} backup")
+            restored = machine.query("rights")
+            expect([one for one in self.grants if one not in restored], [],
+                   f"the grants that the {kind} backup has lost")
+            machine.power_off()
 
     def run(self) -> None:
         self.check(f"release {upgrade_release.NAME} runs")
@@ -73,7 +90,8 @@ class TeamUpgrade:
         self.shards.finish()
         self.member.run("restart", "--wait", "web")
         self.workload.check_progress(self.member, self.admin)
-        self.workload.restore(self.member, self.admin)
+        self.workload.restore_volume(self.member)
+        self.restore_masters()
         print("the backups of the release are restored", flush=True)
 
 
@@ -96,9 +114,11 @@ def run(build: pathlib.Path, cache: installation.Cache) -> None:
     if os.geteuid() != 0:
         raise installation.Missing("only an agent of root gives tasks a network of their own")
     installation.require(nft="nftables")
+    if not os.path.exists("/usr/include/sqlite3.h"):
+        raise installation.Missing("install the Debian package libsqlite3-dev")
     if not all((build / program).exists() for program in ("apps/cluster/cluster", upgrade_release.SHARDS)):
         raise Failure(f"programs are missing in {build}: build the targets cluster_program and sqlite_shards")
-    machines.run_apart(__file__, str(upgrade_release.build(cache)), str(build))
+    machines.run_apart(__file__, str(upgrade_release.build(cache, upgrade_release.SHARDS)), str(build))
 
 
 if __name__ == "__main__":
