@@ -114,6 +114,7 @@ TEST_CASE("one of hundreds of sessions fails alone if its peer does not read", "
   for (const SessionId id : crowd) others.send(id, bytes("report"));
 
   CHECK(server.wait_messages(crowd_size - 1));
-  REQUIRE(server.errors.size() == 1);
-  CHECK(server.errors.front().code == Errc::overloaded);
+  const std::vector<Error> errors = master.on_node([&] { return server.errors; });
+  REQUIRE(errors.size() == 1);
+  CHECK(errors.front().code == Errc::overloaded);
 }
