@@ -29,7 +29,7 @@ class TeamUpgrade:
         self.grants = cluster.admin.rows("rights")
         self.services = {one["name"] for one in cluster.admin.rows("services")}
         cluster.admin.run("backup", "masters.backup")
-        scheduled = cluster.network.directory.glob("master-*/*/masters-*.backup")
+        scheduled = [file for machine in cluster.network.values() for file in (machine.disk / "home").glob("masters-*.backup")]
         self.backups = {"manual": cluster.network.directory / "masters.backup",
                         "scheduled": shutil.copy(max(scheduled, key=lambda one: one.stat().st_mtime), programs)}
 
