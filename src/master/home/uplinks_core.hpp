@@ -39,7 +39,7 @@ class UplinksCore {
   using SessionId = runtime::SessionId;
   static constexpr std::size_t invitations_max = 256;  // So many may be unanswered.
   // While more agents than this have yet to register, no home asks its agents to move.
-  static constexpr std::size_t arrivals_max = 64;
+  static constexpr std::size_t arrivals_max = 16;
   static constexpr std::size_t uplinks_max = 64;
 
   explicit UplinksCore(const HomeOptions& options) : options_(options) {}

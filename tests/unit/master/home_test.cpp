@@ -300,6 +300,12 @@ TEST_CASE_METHOD(Pair, "a home sheds only its surplus, and not soon after an ele
 
   CHECK(moves_after(20s) == 0);
   CHECK(moves_after(20s) == std::min(surplus, HomeCore::moves_per_tick));
+  for (std::uint64_t id = 1000; id < 1020; ++id) REQUIRE(home.adopt(now, SessionId(id), {}, down));
+  exchange();
+  down.sends.clear();
+  pass(1s);  // These agents have yet to register.
+  for (std::uint64_t id = 1; id <= HomeCore::surplus_max + surplus; ++id)
+    CHECK(notices(SessionId(id), Notice::move).empty());
 }
 
 TEST_CASE_METHOD(Pair, "no agent moves while those of another home wait to register", "[home]") {

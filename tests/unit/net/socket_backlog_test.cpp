@@ -32,11 +32,13 @@ TEST_CASE("a heartbeat overtakes what hundreds of less urgent sessions have sent
   Recorder member;
   World master;
   World others;
-  // A turn of the backlog must not suffice for the whole crowd.
-  server.when_message = [](SessionId, const Bytes&) {
-    const auto end = std::chrono::steady_clock::now() + std::chrono::microseconds(500);
-    while (std::chrono::steady_clock::now() < end) continue;
-  };
+  if (crowd_lane == Lane::admin) {
+    // The heartbeat waits in a backlog too, so one turn must not suffice for the whole crowd.
+    server.when_message = [](SessionId, const Bytes&) {
+      const auto end = std::chrono::steady_clock::now() + std::chrono::microseconds(500);
+      while (std::chrono::steady_clock::now() < end) continue;
+    };
+  }
   const Endpoint endpoint = master.serve(crowd_lane, server);
   master.on_node([&, own = lane] { master.host.transport().serve(master.listener, own, &server); });
   const std::vector<SessionId> crowd = dial_crowd(others, endpoint, agents, crowd_lane);
@@ -92,7 +94,7 @@ TEST_CASE("one of hundreds of sessions sends more than its socket holds", "[net]
   });
   const Bytes large(std::string(24U << 20, 'x'));
 
-  // The first sessions were opened before there was a backlog, and enter it while they are blocked.
+  // The first session was opened before there was a backlog, and the last one afterwards.
   others.send(GENERATE(true, false) ? crowd.front() : crowd.back(), large);
 
   REQUIRE(agents.wait_closed());
