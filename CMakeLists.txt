@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
 # After changing the version, run tools/bindings.
-project(cluster VERSION 1.0.0 LANGUAGES C CXX
+project(cluster VERSION 1.1.0 LANGUAGES C CXX
         DESCRIPTION "A cluster manager as a library")
 
 option(CLUSTER_TESTS "Build tests" ${PROJECT_IS_TOP_LEVEL})

@@ -3,4 +3,4 @@
 package cluster
 
 // Version is the version of this module.
-const Version = "1.0.0"
+const Version = "1.1.0"

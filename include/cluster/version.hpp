@@ -3,7 +3,7 @@
 // The version of these headers.
 #pragma once
 
-#define CLUSTER_VERSION "1.0.0"
+#define CLUSTER_VERSION "1.1.0"
 #define CLUSTER_VERSION_MAJOR 1
-#define CLUSTER_VERSION_MINOR 0
+#define CLUSTER_VERSION_MINOR 1
 #define CLUSTER_VERSION_PATCH 0
