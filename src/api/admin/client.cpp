@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "api/admin/relay/agent_connection.hpp"
@@ -150,12 +151,13 @@ class Client::Impl final : public runtime::SessionHandler {
     std::string last_problem;
     Errc last_failure = Errc::no_leader;
     int pauses = 0;
-    bool is_extended = false;     // An attempt has been given more time.
-    bool is_at_home = false;      // Its last attempt went to the home.
-    bool skips_home = false;      // The home is tried only after another master has failed.
-    bool is_distrusted = false;   // Its last attempt has failed because of a certificate.
-    bool is_sent = false;         // To `session`, which has not answered.
-    bool may_be_applied = false;  // It was sent, and its answer was lost.
+    std::set<Endpoint> uninformed;  // These have sent a status before they had the cluster's state.
+    bool is_extended = false;       // An attempt has been given more time.
+    bool is_at_home = false;        // Its last attempt went to the home.
+    bool skips_home = false;        // The home is tried only after another master has failed.
+    bool is_distrusted = false;     // Its last attempt has failed because of a certificate.
+    bool is_sent = false;           // To `session`, which has not answered.
+    bool may_be_applied = false;    // It was sent, and its answer was lost.
 
     // Called when nobody waits for the answer of `session` any more.
     void give_up_answer() { may_be_applied |= std::exchange(is_sent, false); }
@@ -277,6 +279,7 @@ class Client::Impl final : public runtime::SessionHandler {
     // Any master tells its status, so an open connection to the home saves a handshake.
     if (!is_for_leader && home_ && links_.contains({{}, *home_}) && may_respond(*home_))
       return *home_;
+    if (finder_.leader() && may_respond(*finder_.leader())) return *finder_.leader();
     return finder_.next_candidate([this](const Endpoint& master) { return may_respond(master); });
   }
 
@@ -318,10 +321,23 @@ class Client::Impl final : public runtime::SessionHandler {
       }
       return finish(id, std::move(failure->error));
     }
-    if (!request.only && !request.is_at_home && !body.is<wire::MasterStatus>()) {
+    if (const auto* status = body.get_if<wire::MasterStatus>()) {
+      if (!request.only && !gate_ && should_ask_another(request, *status))
+        return retry(request, Duration::zero());
+    } else if (!request.only && !request.is_at_home) {
       finder_.on_served(request.at);
     }
     finish(id, std::move(body));
+  }
+
+  // Callers take the cluster's format and members from a status, which a master does not know while
+  // it joins or starts. Its status counts only if its turn comes again.
+  bool should_ask_another(Request& request, const wire::MasterStatus& status) {
+    if (status.leader != status.self && finder_.leader() == request.at)
+      finder_.on_failure(request.at);
+    const bool is_informed = status.applied > 0 && !status.members.empty();
+    return !is_informed && finder_.candidates().size() > 1 &&
+           request.uninformed.insert(request.at).second;
   }
 
   void finish(std::uint64_t id, Result<wire::AdminBody> result) {

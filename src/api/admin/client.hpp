@@ -46,7 +46,7 @@ class Client {
   Client& operator=(const Client&) = delete;
   ~Client();  // Completes open requests with `closed`.
 
-  // Returns the leader's response; for GetStatus, that of the first master that responds. A
+  // Returns the leader's response; for GetStatus, any master's, preferably an informed one's. A
   // `Failure` is returned as its error. If the time runs out without a leader, the error is
   // `no_leader`, or `overloaded` if that was the last response; its text says what was tried.
   // `token`: replaces the client's own for this request, if it is not empty.

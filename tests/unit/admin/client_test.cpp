@@ -5,6 +5,7 @@
 #include <map>
 
 #include "api/wire/admin_messages.hpp"
+#include "api/wire/member_messages.hpp"
 #include "api/wire/service_messages.hpp"
 #include "cluster/runtime.hpp"
 #include "runtime/transport.hpp"
@@ -79,7 +80,45 @@ struct World {
   }
 };
 
+// Member 1 leads. A master that has applied nothing knows no members.
+FakeMaster::Answer as_member(std::uint64_t self, std::uint64_t applied) {
+  wire::MasterStatus status{.self = NodeId(self), .leader = NodeId(1), .applied = applied};
+  if (applied > 0) status.members.push_back({.id = NodeId(self), .endpoint = {"master", 1}});
+  return [status](const wire::AdminBody& asked) -> wire::AdminBody {
+    if (asked.is<wire::GetStatus>()) return status;
+    return wire::Done{};
+  };
+}
+
+std::uint64_t source_of_status(admin::Client& client) {
+  const auto body = client.ask(wire::GetStatus{}, seconds(20)).get();
+  return admin::expect<wire::MasterStatus>(body).value().self.value();
+}
+
 }  // namespace
+
+TEST_CASE("the status comes from the leader once that has served", "[node][admin_client]") {
+  World world;
+  FakeMaster leader(world.host, as_member(1, 90));
+  FakeMaster behind(world.host, as_member(2, 5));
+  admin::Client client(world.host, {leader.endpoint, behind.endpoint});
+  REQUIRE(client.ask(question, seconds(20)).get());
+
+  for (int i = 0; i < 3; ++i) CHECK(source_of_status(client) == 1);
+}
+
+TEST_CASE("a master without the cluster's state tells the status only if no other one does",
+          "[node][admin_client]") {
+  World world;
+  FakeMaster follower(world.host, as_member(2, 90));
+  FakeMaster joining(world.host, as_member(3, 0));
+  FakeMaster starting(world.host, as_member(4, 0));
+  admin::Client client(world.host, {joining.endpoint, starting.endpoint, follower.endpoint});
+  admin::Client left(world.host, {joining.endpoint, deserted(world.host)});
+
+  for (int i = 0; i < 3; ++i) CHECK(source_of_status(client) == 2);
+  CHECK(source_of_status(left) == 3);
+}
 
 TEST_CASE("an agent of an earlier version is asked directly", "[node][admin_client]") {
   World world;
