@@ -1,6 +1,7 @@
 #include "adapters/dcos/built_in.hpp"
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include <cctype>
 #include <string>
@@ -105,8 +106,11 @@ Package built_in(const char* job_file, const char* description, int instances_mi
 
 // Replaces the service's name where its instances refer to each other and to their secret.
 std::string renamed_job_file(std::string text, const std::string& from, const std::string& to) {
-  for (const char* form : {"\nname = \"{0}\"", "{0}-0.{0}", "{0}-{{{{env.CLUSTER_INDEX}}}}.{0}",
-                           "instances.{0}}}", "services.{0}}}", "{0}/password"}) {
+  // The index in an instance's host name may be a number, a shell's variable or a template's.
+  RE2::GlobalReplace(&text, fmt::format(R"(\b{0}-(\S+?)\.{0}\b)", from),
+                     fmt::format(R"({0}-\1.{0})", to));
+  for (const char* form :
+       {"\nname = \"{0}\"", "instances.{0}}}", "services.{0}}}", "{0}/password"}) {
     const std::string before = fmt::format(fmt::runtime(form), from);
     const std::string after = fmt::format(fmt::runtime(form), to);
     for (auto at = text.find(before); at != std::string::npos;

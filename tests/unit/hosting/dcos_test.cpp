@@ -1,3 +1,4 @@
+#include <regex>
 #include <string>
 
 #include "adapters/dcos/built_in.hpp"
@@ -63,9 +64,9 @@ TEST_CASE("a built-in package is its job file, under any name", "[dcos]") {
     CHECK(other.stages[0].instances == 5);
     CHECK(other.stages[0].resources.mem() == Scalar::whole(100));
     CHECK_THAT(other.stages[0].command.shell, Catch::Contains("/srv/x"));
-    for (const std::string& reference :
-         {'.' + name + '}', '.' + name + ':', '.' + name + ' ', name + "/password"})
-      CHECK_THAT(other.to_toml(), !Catch::Contains(reference));
+    // Only the names of Java's packages have a dot on both sides.
+    CHECK_FALSE(std::regex_search(other.to_toml(), std::regex("[.]" + name + "[^.]")));
+    CHECK_THAT(other.to_toml(), !Catch::Contains(name + "/password"));
     CHECK_FALSE(job_with({{"service", {{"name", "a\"b"}}}}));
   }
 }
