@@ -4,6 +4,7 @@ from __future__ import annotations
 import pathlib
 import tempfile
 
+import bare_install
 import debian_root
 import installation
 import steps
@@ -11,17 +12,6 @@ import steps
 TEST_PACKAGES = ("libcatch2-dev", "zstd", "libarchive-tools", "buildah", "netavark", "docker-registry", "busybox-static",
                  "procps", "faketime", "tini", "rclone", "bind9-dnsutils", "redis-tools", "python3-grpcio")
 CTEST = "ctest --test-dir /src/build/dev --no-tests=error --output-on-failure -j $((2 * $(nproc)))"
-USE_PACKAGES = """
-apt-get -qy install /src/build/package/*.deb
-test -d /etc/cluster
-cluster up
-cluster run -- echo hello | grep -x hello
-cluster down
-python3 -c 'import pylibcluster'
-cmake -S /src/tests/install/outside -B /tmp/outside -G Ninja
-cmake --build /tmp/outside --target append
-/tmp/outside/append /tmp/log | grep 'one two three'
-"""
 NO_SERVERS = """
 if find /etc/systemd/system /etc/rc?.d -type l | grep -E '/(S[0-9]+)?(haproxy|nftables|rsync)'; then exit 1; fi
 if grep -sx haproxy /proc/[0-9]*/comm; then exit 1; fi
@@ -44,4 +34,4 @@ def run(_build: pathlib.Path, cache: installation.Cache) -> None:
         # As in tools/test, a failure under load gets another chance.
         steps.print_summary(root.run("the system tests", f"{CTEST} -R ^system_ --repeat until-pass:2"))
         root.run("building the packages", "cd /src; cmake --workflow --preset package")
-        root.run("installing and using them", USE_PACKAGES)
+        bare_install.check_debian_packages(cache, "trixie", root.path / "src/build/package")

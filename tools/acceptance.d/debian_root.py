@@ -19,6 +19,10 @@ pivot_root . mnt && umount -l /mnt && cd /
 exec env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin HOME=/root LANG=C.UTF-8 DEBIAN_FRONTEND=noninteractive \\
   http_proxy="$http_proxy" bash -ec "$2; exit"
 """
+# As on a booted system, everybody may open /dev/net/tun.
+LOG_IN = """id alice || useradd --create-home --shell /bin/bash alice
+if [ -d /dev/net ]; then mount -t tmpfs -o mode=755 tmpfs /dev/net && mknod -m 666 /dev/net/tun c 10 200; fi
+su --login alice -c 'bash -eux -o pipefail /script'"""
 
 
 def mirror() -> list[str]:
@@ -33,7 +37,7 @@ class DebianRoot:
         """Makes a new system at `path`. Its base and the compiler's cache are kept for later runs."""
         if os.geteuid() != 0:
             raise installation.Missing("it needs root")
-        installation.require(mmdebstrap="mmdebstrap")
+        installation.require(mmdebstrap="mmdebstrap", ip="iproute2")
         self.path = path
         self.compiler_cache = cache.path / f"{release}-ccache"
         self.compiler_cache.mkdir(parents=True, exist_ok=True)
@@ -50,9 +54,16 @@ class DebianRoot:
         for name in ("etc/hosts", "etc/resolv.conf"):
             shutil.copy("/" + name, path / name)
 
-    def run(self, what: str, script: str) -> str:
-        return steps.run(what, "unshare", "--mount", "--pid", "--kill-child", "sh", "-c", ENTER, self.path,
+    def run(self, what: str, script: str, has_network: bool = True) -> str:
+        offline = [] if has_network else ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
+        return steps.run(what, *offline, "unshare", "--mount", "--pid", "--kill-child", "sh", "-c", ENTER, self.path,
                          self.compiler_cache, script.strip())
+
+    def run_as_user(self, what: str, script: str) -> str:
+        """Runs it in the home directory of an ordinary user, with only loopback."""
+        (self.path / "script").write_text(script)
+        (self.path / "script").chmod(0o644)
+        return self.run(what, LOG_IN, has_network=False)
 
     def install(self, *packages: str) -> None:
         self.run(f"installing {' '.join(packages)}",

@@ -7,8 +7,10 @@ import re
 import shutil
 import subprocess
 import sys
+from collections.abc import Callable
 from pathlib import Path
 
+import bare_install
 import installation
 import steps
 from local_mesos import Failure
@@ -23,6 +25,10 @@ def output_of(*command: str | Path) -> str:
     if done.returncode != 0:
         raise Failure(f"{' '.join(map(str, command))}: {done.stderr.strip()}")
     return done.stdout.strip()
+
+
+def own_release() -> str:
+    return platform.freedesktop_os_release().get("VERSION_CODENAME", "")
 
 
 def copy_library_licenses(library: Path, folder: Path) -> None:
@@ -94,17 +100,24 @@ class Release:
         if skipped := re.search(r"skipped ['\"].*", said):
             raise Failure(f"{script} is incomplete: {skipped[0]}")
 
+    def test_on_bare_systems(self, check: Callable[[installation.Cache, str, Path], None], *releases: str) -> None:
+        for release in releases if self.with_tests else ():
+            check(self.cache, release, self.output)
+
     def debian(self) -> None:
         steps.run("making the Debian packages", "cpack", "--config", self.build / "CPackConfig.cmake", "-B", self.work)
         for package in self.work.glob("*.deb"):
             shutil.copy(package, self.output)
         self.test_installation("test_packages.py")
+        # Debian's releases have different libraries, so packages fit only the one that has built them.
+        self.test_on_bare_systems(bare_install.check_debian_packages, own_release())
 
     def tarball(self) -> None:
-        has_oldest_glibc = platform.freedesktop_os_release().get("VERSION_CODENAME") == "bookworm"
+        has_oldest_glibc = own_release() == bare_install.RELEASES[0]
         origin = ["--build", str(self.build)] if self.given_build or has_oldest_glibc else ["--isolated"]
         steps.run("making the tarball", "tools/tarball", "--output", self.output, *origin)
         self.test_installation("test_tarball.py")
+        self.test_on_bare_systems(bare_install.check_tarball, *bare_install.RELEASES)
 
     def wheels(self) -> None:
         tools = self.cache.python("auditwheel", "auditwheel==6.4.2", "patchelf==0.17.2.4") / "bin"
@@ -118,6 +131,7 @@ class Release:
         steps.run("adding its libraries to the first", "env", f"PATH={tools}:{os.environ['PATH']}", "auditwheel", "repair",
                   "--wheel-dir", self.output, *(f"--exclude={name}" for name in NOT_IN_WHEEL), *self.work.glob("*.whl"))
         self.test_installation("test_pip.py")
+        self.test_on_bare_systems(bare_install.check_wheels, *bare_install.RELEASES)
 
     def source(self) -> None:
         shutil.copy(self.archive, self.output)
