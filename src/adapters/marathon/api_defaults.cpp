@@ -38,8 +38,9 @@ bool has_stop_delay_label(const Json& definition) {
 }
 
 void add_api_defaults(const Json& definition, ConvertedService& service) {
-  // Traefik applies at most one change in 2 s, and the last requests need time to finish.
-  constexpr Duration stop_delay = std::chrono::seconds(5);
+  // Traefik applies at most one change in 2 s, and generates an RSA key for each, which takes
+  // seconds on a busy machine. A change may wait behind another, and the last requests must finish.
+  constexpr Duration stop_delay = std::chrono::seconds(10);
   constexpr std::size_t variable_size_max = 16u << 10;
   StageSpec& stage = service.job.stages.front();
   std::string metadata = metadata_text(read_metadata(printed(definition)));

@@ -524,7 +524,7 @@ TEST_CASE("apps that can serve during a deployment have a stop delay", "[gateway
              std::chrono::seconds(1);
     });
   };
-  CHECK(delay_of(R"("ports": [0])") == 5);
+  CHECK(delay_of(R"("ports": [0])") == 10);
   CHECK(delay_of(R"("ports": [])") == 0);
   CHECK(delay_of(R"("ports": [80], "requirePorts": true)") == 0);
   CHECK(delay_of(R"("labels": {"CLUSTER_STOP_DELAY": "0s"})") == 0);
