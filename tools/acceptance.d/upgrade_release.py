@@ -15,10 +15,16 @@ COMMIT = (ROOT / "tests/released/commit.txt").read_text().strip()
 NAME = COMMIT[:8]
 PROGRAMS = ("cluster", "cluster-supervisor")
 SHARDS = "examples/sqlite_shards"
+SHORT_BUILD = ("-DCLUSTER_UNITY=ON", "-DCMAKE_CXX_FLAGS=-O0", "-DCLUSTER_COLD_FLAGS=", "-DCLUSTER_WERROR=OFF")
+CLANG = ("-DCMAKE_C_COMPILER=clang-19", "-DCMAKE_CXX_COMPILER=clang++-19")  # It compiles faster than g++.
+SQLITE_HEADER = pathlib.Path("/usr/include/sqlite3.h")
 
 
 def build(cache: installation.Cache, *examples: str) -> pathlib.Path:
-    """Returns a directory that has the release's programs, and these examples, at the same paths as a build directory."""
+    """Returns a directory that has the release's programs, and these examples, at the same paths as a build directory.
+
+    Its example is built whenever it can be, so that all runs share one build.
+    """
     release = cache.path.resolve() / f"release-{NAME}"
     cache.path.mkdir(parents=True, exist_ok=True)
     with open(release.with_suffix(".lock"), "w", encoding="utf-8") as lock:
@@ -28,7 +34,7 @@ def build(cache: installation.Cache, *examples: str) -> pathlib.Path:
             shutil.rmtree(release, ignore_errors=True)
             source = release.with_suffix(".source")
             # The rename comes last, so an interrupted build leaves no release.
-            compile_in(source, *examples).rename(release)
+            compile_in(source, *([SHARDS] if SQLITE_HEADER.exists() else [])).rename(release)
             shutil.rmtree(source)
     return release
 
@@ -50,7 +56,7 @@ def compile_in(source: pathlib.Path, *examples: str) -> pathlib.Path:
     jobs = os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or str(len(os.sched_getaffinity(0)))
     for command in (["git", "-C", str(ROOT), "archive", "--output", str(source / "source.tar"), COMMIT],
                     ["tar", "-xf", "source.tar"],
-                    ["cmake", "--preset", "dev", "-DCLUSTER_UNITY=ON"],
+                    ["cmake", "--preset", "dev", *SHORT_BUILD, *(CLANG if shutil.which("clang++-19") else ())],
                     ["ninja", "-C", "build/dev", "-j", jobs, "cluster_program", *examples]):
         with open(log, "ab") as output, subprocess.Popen(command, cwd=source, stdout=output, stderr=output) as process:
             try:

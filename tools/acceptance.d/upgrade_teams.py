@@ -114,7 +114,7 @@ def run(build: pathlib.Path, cache: installation.Cache) -> None:
     if os.geteuid() != 0:
         raise installation.Missing("only an agent of root gives tasks a network of their own")
     installation.require(nft="nftables")
-    if not os.path.exists("/usr/include/sqlite3.h"):
+    if not upgrade_release.SQLITE_HEADER.exists():
         raise installation.Missing("install the Debian package libsqlite3-dev")
     if not all((build / program).exists() for program in ("apps/cluster/cluster", upgrade_release.SHARDS)):
         raise Failure(f"programs are missing in {build}: build the targets cluster_program and sqlite_shards")
