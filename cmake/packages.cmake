@@ -79,7 +79,7 @@ Masters agree by a replicated log and survive the loss of any of them;
 agents run services and batches under limits; one program starts all of
 them and operates them."
   DEPENDS tzdata "${libarchive_package}"
-  SUGGESTS buildah dbus-user-session lego rclone awscli python3
+  SUGGESTS buildah dbus-user-session lego rclone awscli python3 wireguard-tools
   SUCCEEDS cluster)
 set(CPACK_DEBIAN_TOOLS_PACKAGE_PROVIDES cluster)
 # Only agents need these programs, so a machine with masters or clients may do without them.
@@ -87,7 +87,8 @@ set(package_table ${PROJECT_SOURCE_DIR}/tools/setup.d/packages.txt)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${package_table})
 file(STRINGS ${package_table} runtime_packages REGEX "^runtime ")
 list(TRANSFORM runtime_packages REPLACE "^runtime +[a-z]+ +([^ ]+).*$" "\\1")
-list(REMOVE_ITEM runtime_packages tzdata)
+# wireguard-tools recommends a kernel, which apt would install where the system has none from Debian.
+list(REMOVE_ITEM runtime_packages tzdata wireguard-tools)
 list(JOIN runtime_packages ", " CPACK_DEBIAN_TOOLS_PACKAGE_RECOMMENDS)
 install(FILES ${CMAKE_CURRENT_LIST_DIR}/debian/lintian-overrides DESTINATION share/lintian/overrides
   RENAME libcluster-tools COMPONENT tools EXCLUDE_FROM_ALL)

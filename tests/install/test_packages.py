@@ -88,7 +88,9 @@ class Packages(unittest.TestCase):
         self.assertIn(f"libcluster-dev (>= {version})", self.field("golang-libcluster-dev", "Depends"))
         brought = ", ".join(self.field("libcluster-tools", name) for name in ("Depends", "Recommends"))
         self.assertLessEqual(set(run(os.path.join(SOURCE, "tools/runtime-packages"), "--list").split()),
-                             set(brought.split(", ")))
+                             {*brought.split(", "), "wireguard-tools"})
+        self.assertNotIn("wireguard-tools", brought)  # It would bring a kernel.
+        self.assertIn("wireguard-tools", self.field("libcluster-tools", "Suggests"))
         for package in ("python3-pylibcluster", "golang-libcluster-dev"):
             self.assertEqual("all", self.field(package, "Architecture"))
 

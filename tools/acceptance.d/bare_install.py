@@ -13,6 +13,7 @@ from collections.abc import Iterable, Iterator
 import debian_root
 import installation
 import steps
+from local_mesos import Failure
 
 RELEASES = ("bookworm", "trixie")
 RUN_A_TASK = """
@@ -75,6 +76,8 @@ def check_debian_packages(cache: installation.Cache, release: str, folder: pathl
     programs = ("tests/bindings/strict.c", "tests/install/outside", "examples/deploy.cpp", "bindings/go/examples/counter/main.go")
     with bare_system(cache, release, [*folder.glob("*.deb"), *(steps.ROOT / name for name in programs)]) as root:
         root.run("installing libcluster-tools", "apt-get -qy install /files/libcluster-tools_*.deb; test -d /etc/cluster")
+        if kernels := list(root.path.glob("boot/vmlinuz*")):
+            raise Failure(f"libcluster-tools has brought the kernel {kernels[0].name}")
         follow_readme(root)
         root.install("/files/libcluster1_*.deb", "/files/python3-pylibcluster_*.deb")
         root.run_as_user("the demo in Python", PYTHON_DEMO.format("python3"))

@@ -25,6 +25,8 @@ def all_reduce(user: Operator, path: str, network: str) -> None:
 
 def run(build: pathlib.Path, cache: installation.Cache) -> None:
     installation.require(mpirun="openmpi-bin libopenmpi-dev")
+    if not any(pathlib.Path("/usr/lib").glob("*/openmpi/include/mpi.h")):
+        raise installation.Missing("install the Debian package libopenmpi-dev")
     newest = cache.conda("openmpi-5", "openmpi=5") / "bin"
     machines.go_apart()
     with machines.Machines(build) as cluster:
