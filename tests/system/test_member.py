@@ -4,15 +4,17 @@ import re
 import shlex
 import shutil
 import ssl
+import subprocess
 import sys
 import unittest
 from pathlib import Path
 
 import team_cluster
-from harness import HAS_ADAPTERS
+from harness import HAS_ADAPTERS, PROGRAM, SLOWNESS
 from optional_apis import Api
 
 sys.path.append(str(Path(__file__).resolve().parents[2] / "tools/acceptance.d"))
+from dask_cluster import stage_package  # noqa: E402
 from docker_setup import Registry  # noqa: E402
 
 SERVICE = """
@@ -26,6 +28,12 @@ volumes = ["data:data"]
 shell = "echo ready; exec sleep 600"
 """
 API = "/cluster/v1/"
+BUILD = Path(PROGRAM).resolve().parents[2]
+FUNCTION = """
+import os, pylibcluster
+with pylibcluster.Cluster(workers=1, resources="cpus:0.1;mem:128") as cluster:
+    print(cluster.submit(os.getenv, "CLUSTER_PROJECT").result())
+"""
 
 
 @unittest.skipUnless(all(map(shutil.which, ["nft", "zstd"])), "it needs nft and zstd")
@@ -85,6 +93,16 @@ class MemberTest(team_cluster.TeamTest):
         hidden, missing = (str(api.request("GET", f"/projects/{name}/containers/json", token=token)).replace(name, "")
                            for name in ("blog", "none"))
         self.assertEqual(hidden, missing)
+
+    @unittest.skipUnless((BUILD / "bindings/c/libcluster.so").exists() and any(Path("/usr/lib/python3/dist-packages").glob("cffi")),
+                         "it needs the bindings and python3-cffi")
+    def test_python_runs_functions_in_the_own_project(self):
+        python = Path("/usr/bin/python3")
+        variables = self.alice.environment | stage_package(BUILD, python, self.base)
+
+        said = subprocess.check_output([python, "-c", FUNCTION], env=variables, text=True, timeout=60 * SLOWNESS)
+
+        self.assertEqual("shop\n", said)
 
     def test_a_team_saves_restores_and_removes_its_volumes(self):
         for user, prefix in (self.alice, "shop~"), (self.carol, ""):

@@ -36,6 +36,7 @@ class ClusterOptions(TypedDict, total=False):
     resources: str
     image: str  # A container image with Python, as in "python:3.11". Default: the agents' machines.
     role: str  # The role whose share of the cluster it uses.
+    project: str  # Default: CLUSTER_PROJECT, or else the user's only one.
     name: str  # Shown in lists. Default: the program's name.
     environment: Mapping[str, str]  # Variables for the functions.
     files: Sequence[str | Path]  # Files and directories, for the directory in which functions run.
@@ -203,7 +204,8 @@ class Cluster(Executor):
         own = {name: value for name, value in os.environ.items() if name == "CLUSTER_LIBRARY"}
         return Plan(
             target=find_cluster(listed(self._masters) or "", given.get("certificates", ""), given.get("insecure", False)),
-            token=find_token(given.get("token")), make_job=functools.partial(_worker_job, given, need),
+            token=find_token(given.get("token")), project=given.get("project", ""),
+            make_job=functools.partial(_worker_job, given, need),
             pythons=(given.get("python", sys.executable), given.get("python", "python3")),
             setup={"environment": {**own, **given.get("environment", {})}, "files": read_files(given.get("files", ())),
                    "arguments": sys.argv, "path": sys.path, "version": sys.version_info[:2],

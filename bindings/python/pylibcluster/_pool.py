@@ -23,7 +23,7 @@ from pylibcluster._discovery import Target
 from pylibcluster._errors import Cancelled, ClusterError
 from pylibcluster._link import CHOOSE, CONNECT, WAIT, Link, exception_of
 from pylibcluster._sending import by_value, size_of, source_of
-from pylibcluster._submitter import submit_compatibly
+from pylibcluster._submitter import choose_project, submit_compatibly
 from pylibcluster._worker import Pickled, unpickled
 from pylibcluster.api import AgentInfo, JobHandle, JobSpec
 
@@ -81,6 +81,7 @@ class Plan:
     """Describes the workers."""
     target: Target
     token: str | None
+    project: str
     make_job: Callable[[Sequence[AgentInfo], list[str]], JobSpec]  # Takes the agents and the command.
     pythons: tuple[str, str]  # Interpreters. The second is for machines that lack the first.
     setup: Mapping[str, Any]
@@ -205,7 +206,9 @@ class Pool:
         target = self._plan.target
         runtime = await target.open_runtime()
         try:
-            self._client = await Client.connect(runtime, target.masters, socket=target.socket, token=self._plan.token)
+            client = await Client.connect(runtime, target.masters, socket=target.socket, token=self._plan.token)
+            project = await choose_project(client, self._plan.project)
+            self._client = client.with_project(project) if project else client
             agents = await self._agents()
             self._connected.set_result(None)
             if not self._over.is_set():

@@ -45,6 +45,11 @@ def has_timed_out(job: api.JobInfo) -> bool:
     return job.cause is not None and job.cause.reason == "time_limit"
 
 
+async def choose_project(client: Client, given: str) -> str:
+    """Chooses as the command line does. The result is empty if nothing names a project."""
+    return given or os.environ.get("CLUSTER_PROJECT", "") or (await client.who_am_i()).project
+
+
 class Submitter:
     """All methods belong to one event loop."""
 
@@ -52,7 +57,7 @@ class Submitter:
 
     def __init__(self, target: Target, token: str | None, project: str, logger: logging.Logger) -> None:
         self._target, self._token, self._logger = target, token, logger
-        self._project = project or os.environ.get("CLUSTER_PROJECT", "")
+        self._project = project
         self._runtime: Runtime | None = None
         self._secrets: list[str] = []
         self._watches = 0
@@ -68,7 +73,7 @@ class Submitter:
         self._runtime = await self._target.open_runtime()
         try:
             client = await Client.connect(self._runtime, self._target.masters, socket=self._target.socket, token=self._token)
-            self._project = self._project or (await client.who_am_i()).project
+            self._project = await choose_project(client, self._project)
         except BaseException:
             await self.close()
             raise
