@@ -52,7 +52,10 @@ def bare_system(cache: installation.Cache, release: str, files: Iterable[pathlib
         root = debian_root.DebianRoot(cache, release, pathlib.Path(directory, "root"))
         (root.path / "files").mkdir()
         for file in files:
-            (shutil.copytree if file.is_dir() else shutil.copyfile)(file, root.path / "files" / file.name)
+            if file.is_dir():
+                shutil.copytree(file, root.path / "files" / file.name)
+            else:
+                shutil.copy(file, root.path / "files")
         root.run(f"preparing a bare Debian {release}", "chmod -R a+rX /files")
         root.install("passwd")
         yield root

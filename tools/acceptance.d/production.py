@@ -48,6 +48,13 @@ def answers(address: str) -> bool:
         connection.close()
 
 
+def restore_master(machine: Machine, backup: pathlib.Path, old_master: Machine) -> None:
+    """Prepares `machine` for `cluster create --secrets-key secrets.key`."""
+    shutil.copy(backup, machine.disk / "home/backup")
+    shutil.copy(old_master.disk / "cluster/node/pki/secrets.key", machine.disk / "home")
+    machine.run(f"cluster restore backup --dir {NODE} --listen {machine.address}:7001")
+
+
 class Visitor(threading.Thread):
     """Requests the page ten times a second, and tries the next worker after an error, as a load balancer does."""
 
@@ -169,13 +176,11 @@ class Story:
         expect(f"none of {len(self.visitor.results)} requests has failed so far", self.visitor.results.count(False), 0)
         first = self.network["restored-1"]
         self.laptop.run("cluster backup backup")
-        shutil.copy(self.laptop.disk / "home/backup", first.disk / "home")
-        shutil.copy(self.masters[0].disk / "cluster/node/pki/secrets.key", first.disk / "home")
         for master in self.masters:
             master.power_off()
 
         reader = Reader()
-        first.run(f"cluster restore backup --dir {NODE} --listen {first.address}:7001")
+        restore_master(first, self.laptop.disk / "home/backup", self.masters[0])
         reader.type(first, "cluster create --secrets-key secrets.key")
         self.masters = [first, self.network["restored-2"], self.network["restored-3"]]
         for master in self.masters[1:]:

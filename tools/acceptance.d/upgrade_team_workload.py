@@ -115,9 +115,9 @@ class TeamWorkload:
 
 def expect_refusal(member: Operator, *arguments: str) -> None:
     try:
-        member.run(*arguments, "--json")
+        member.run(*arguments)
     except Failure as refusal:
-        if json.loads(str(refusal).splitlines()[-1])["code"] != "permission":
+        if "lacks the right" not in str(refusal):  # The release prints no errors as JSON.
             raise
     else:
         raise Failure(f"a team's member may run cluster {' '.join(arguments)}")

@@ -13,7 +13,9 @@ import machines
 import team_machines
 import upgrade
 import upgrade_release
+from bare_machines import Machine
 from local_mesos import Failure, Operator, until
+from production import restore_master
 from upgrade_shards import HOSTS, ShardedLog
 from upgrade_team_workload import PROJECT, TeamWorkload
 from upgrade_workload import expect
@@ -39,16 +41,20 @@ class TeamUpgrade:
               "all agents are registered")
         for member in (self.old_member, self.member):
             self.workload.check(member)
-        self.workload.check_refusals(self.member)  # The release prints no errors as JSON.
+            self.workload.check_refusals(member)
         expect(self.cluster.admin.rows("rights"), self.grants, "the grants")
         requests = self.workload.check_progress(self.member, self.admin)
         self.shards.check_progress()
         print(f"{step}: the tasks and backups continue, none of {requests} requests failed", flush=True)
 
-    def replace(self, name: str) -> None:
+    def install_build(self, name: str) -> Machine:
         machine = self.cluster.network[name]
-        machine.stop()
         machine.environment["PATH"] = f"{self.programs}:/usr/sbin:/usr/bin"
+        return machine
+
+    def replace(self, name: str) -> None:
+        machine = self.install_build(name)
+        machine.stop()
         machine.start("cluster node", last_words="")
         until(lambda: machine.attempt("readlink /proc/$(pgrep -ox cluster)/exe").stdout.strip() == self.member.cluster.program,
               60, f"{name} runs this build")
@@ -60,11 +66,8 @@ class TeamUpgrade:
         for name in list(network):
             network[name].power_off()
         for kind, backup in self.backups.items():
-            machine = network[f"restored-{kind}"]
-            machine.environment["PATH"] = f"{self.programs}:/usr/sbin:/usr/bin"
-            shutil.copy(backup, machine.disk / "home/backup")
-            shutil.copy(network["master-1"].disk / "cluster/node/pki/secrets.key", machine.disk / "home")
-            machine.run(f"cluster restore backup --dir /var/lib/cluster/node --listen {machine.address}:7001")
+            machine = self.install_build(f"restored-{kind}")
+            restore_master(machine, pathlib.Path(backup), network["master-1"])
             machine.start("cluster create --no-agent --secrets-key secrets.key")
             expect({one["name"] for one in machine.query("services")}, self.services, f"the services of the {kind} backup")
             restored = machine.query("rights")
