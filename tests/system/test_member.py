@@ -164,5 +164,16 @@ class MemberTest(team_cluster.TeamTest):
         self.assertIn("but has it in project shop", denial)
 
 
+@unittest.skipUnless(shutil.which("nft"), "it needs nft")
+class ReservationTest(team_cluster.TeamTest):
+    def test_only_its_own_team_sees_a_reservation(self):
+        self.admin("reserve", "team-b", "--agents", "1", "--from", "2099-01-01", "--name", "launch")
+
+        for command in "reservations", "agents":
+            self.assertIn("team-b", self.admin(command).stdout)
+            self.assertIn("team-b", self.bob(command).stdout)
+            self.assertNotIn("team-b", self.alice(command, "--json").stdout)
+
+
 if __name__ == "__main__":
     team_cluster.main()

@@ -6,6 +6,7 @@
 
 #include "api/model/importance.hpp"
 #include "base/task/spec_rules.hpp"
+#include "master/jobs/bookings/booking_obstacle.hpp"
 #include "master/jobs/time_limits.hpp"
 #include "master/state/team_importance.hpp"
 
@@ -193,7 +194,7 @@ std::string Holds::against(const AgentId& agent, const StageKey& key, WallTime n
                                          : "it is held for a larger job that comes first";
   }
   if (const BookingRecord* booking = bookings_.against(agent, *job, key.second, now)) {
-    return "it is " + text_of(*booking);
+    return booking_obstacle(*booking, job->spec);
   }
   return "it is held for a larger job that has waited longer";
 }

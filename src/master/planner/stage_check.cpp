@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/rules/spot.hpp"
+#include "master/jobs/bookings/booking_obstacle.hpp"
 #include "master/machine_maintenance.hpp"
 #include "master/shared_problems.hpp"
 #include "master/state/team_importance.hpp"
@@ -185,7 +186,7 @@ std::vector<Finding> StageCheck::examine(const Assumption& assumed) {
       room.is_closed = true;
     } else if (finding.obstacle == Obstacle::none && booking != nullptr) {
       finding.obstacle = Obstacle::reserved;
-      finding.why = "it is " + text_of(*booking);
+      finding.why = jobs::booking_obstacle(*booking, job_.spec);
       room.is_closed = true;
     }
     findings.push_back(std::move(finding));

@@ -2,6 +2,7 @@
 // are chosen, and how a leader carries it out.
 #include "master/jobs/bookings/booking_choice.hpp"
 #include "master/jobs/bookings/booking_keeper.hpp"
+#include "master/jobs/bookings/booking_obstacle.hpp"
 #include "tests/unit/jobs/world.hpp"
 
 namespace cluster::jobs {
@@ -77,6 +78,16 @@ struct BookingWorld : JobWorld {
 };
 
 }  // namespace
+
+TEST_CASE("a project's job is not told who has reserved an agent", "[jobs][bookings]") {
+  const BookingRecord booking{.role = "training", .state = BookingState::active};
+  JobSpec job{.stages = {stage_of("main", 1)}};
+  CHECK(booking_obstacle(booking, job) == "it is reserved for training");
+
+  job.stages.front().settings.project = "shop";
+
+  CHECK(booking_obstacle(booking, job) == "it is reserved for another role");
+}
 
 TEST_CASE("before a reservation begins, tasks start there that end in time or give way",
           "[jobs][bookings]") {

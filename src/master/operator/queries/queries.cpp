@@ -19,6 +19,7 @@
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/planner/explanation.hpp"
 #include "master/state/access_objects.hpp"
+#include "master/state/reservation_access.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -192,12 +193,12 @@ wire::AdminBody explanation(const View& view, const wire::GetExplanation& reques
   return *std::move(explained);
 }
 
-// The right to see agents includes why they take no other tasks.
 wire::BookingRows booking_rows(const View& view, const wire::GetBookings& request,
-                               const CallerRights&) {
+                               const CallerRights& rights) {
   wire::BookingRows response{.rows = bookings_in(view.state.documents)};
   std::erase_if(response.rows, [&](const BookingRecord& booking) {
-    return !rules::is_role_within(booking.role, request.role);
+    return !rules::is_role_within(booking.role, request.role) ||
+           !registry::sees_reservations_of(booking.role, rights);
   });
   return response;
 }
