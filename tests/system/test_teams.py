@@ -234,6 +234,17 @@ class Teams(TeamTest):
         self.assertIn("secrets set --project blog", self.bob.refused("deploy", "compose.yaml"))
         self.assertIn("staging", self.bob.refused("deploy", "compose.yaml", variables={"COMPOSE_PROJECT_NAME": "staging"}))
 
+    @unittest.skipUnless(HAS_ADAPTERS, "needs the importers")
+    def test_nothing_of_an_application_starts_if_a_service_needs_host(self):
+        for number, privilege in enumerate(({"volumes": ["/srv/media:/media"]}, {"network_mode": "host"})):
+            services = {"plain": {"image": "oci:/none"}, "media": {"image": "oci:/none", "depends_on": ["plain"]} | privilege}
+            file = self.bob.home / f"privileged-{number}/compose.yaml"
+            file.parent.mkdir()
+            file.write_text(json.dumps({"services": services}))
+
+            self.assertRegex(self.bob.refused("deploy", "--force", file), 'media: .*lacks the right "host"')
+            self.assertNotIn("plain", self.bob("services").stdout)
+
     def test_a_member_gets_keys_for_ecs_only_on_request(self):
         self.assertIn("cluster apis enable ecs", self.alice.refused("apis", "env", "ecs"))
         self.admin("apis", "enable", "ecs")

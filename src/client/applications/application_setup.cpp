@@ -6,9 +6,11 @@
 #include <utility>
 #include <vector>
 
+#include "api/model/host_privileges.hpp"
 #include "api/wire/access_messages.hpp"
 #include "base/reasons/statement.hpp"
 #include "base/task/permitted_host_users.hpp"
+#include "base/task/task_needs.hpp"
 #include "client/applications/application_run.hpp"
 #include "client/steps/problems.hpp"
 #include "client/teams/kept_volumes.hpp"
@@ -103,6 +105,23 @@ Result<void> check_host_users(ApplicationRun& run) {
     run.report({.kind = ApplicationEventKind::warning, .name = job.spec.name, .text = *warning});
   }
   return {};
+}
+
+// The masters would refuse such a service only in the rollout, after others were replaced.
+Result<void> check_host_permission(ApplicationRun& run) {
+  std::vector<Error> problems;
+  for (const ApplicationJob& job : run.spec.jobs) {
+    if (job.spec.kind != JobKind::service) continue;
+    JobSpec spec = job.spec;
+    if (job.build) spec.stages.front().settings.image = built_image_prefix;
+    std::vector<std::string> privileges = host_privileges_of(spec);
+    std::erase(privileges, unconfined_privilege);  // The masters confine it.
+    if (privileges.empty()) continue;
+    const auto plan = run.client.plan(spec).get();
+    if (!plan && plan.error().reason.value("right") == "host")
+      problems.push_back(reasons::reworded(plan.error(), spec.name + ": " + plan.error().context));
+  }
+  return join_problems(problems);
 }
 
 Result<void> read_secret_times(ApplicationRun& run) {
@@ -343,6 +362,7 @@ Result<void> prepare_application(ApplicationRun& run) {
                                                                 select_requested_jobs,
                                                                 withhold_file_owners,
                                                                 adapt_to_earlier_masters,
+                                                                collect<check_host_permission>,
                                                                 collect<provide_application_ports>,
                                                                 collect<check_build_files>,
                                                                 recall_image_digests,
