@@ -723,7 +723,7 @@ typedef struct cluster_events cluster_events;
 
 typedef struct cluster_events_options {
   size_t size;
-  const char* masters; /* "10.0.0.1:5050,10.0.0.2:5050" */
+  const char* masters; /* "10.0.0.1:7001,10.0.0.2:7001" */
   const char* cursor;  /* That of an earlier event. NULL: all rows first; "now": later changes. */
   const char* token;   /* Proves who the program is; NULL: the certificate of the runtime does. */
 } cluster_events_options;
@@ -1166,7 +1166,7 @@ typedef struct cluster_stream cluster_stream;
 
 typedef struct cluster_client_options {
   size_t size;
-  /* "10.0.0.1:5050,...". NULL: those of the runtime's `credentials`, or else the masters, token and
+  /* "10.0.0.1:7001,...". NULL: those of the runtime's `credentials`, or else the masters, token and
    * project of the task's identity, for which the runtime needs no security options. */
   const char* masters;
   const char* socket; /* Replaces `masters`: the directory of a node on this machine. */
