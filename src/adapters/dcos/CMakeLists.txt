@@ -1,4 +1,4 @@
-cluster_layer(dcos COLD LINK cluster_hosting cluster_marathon cluster_v1client NEEDS json fmt re2)
+cluster_layer(dcos COLD LINK cluster_hosting cluster_marathon cluster_v1client NEEDS json fmt)
 
 # The catalog's job files are a part of the library.
 set(rows "")

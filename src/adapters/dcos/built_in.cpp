@@ -1,7 +1,6 @@
 #include "adapters/dcos/built_in.hpp"
 
 #include <fmt/format.h>
-#include <re2/re2.h>
 
 #include <cctype>
 #include <string>
@@ -106,9 +105,14 @@ Package built_in(const char* job_file, const char* description, int instances_mi
 
 // Replaces the service's name where its instances refer to each other and to their secret.
 std::string renamed_job_file(std::string text, const std::string& from, const std::string& to) {
-  // The index in an instance's host name may be a number, a shell's variable or a template's.
-  RE2::GlobalReplace(&text, fmt::format(R"(\b{0}-(\S+?)\.{0}\b)", from),
-                     fmt::format(R"({0}-\1.{0})", to));
+  // In the host name NAME-INDEX.NAME, the index may be a variable of the shell or of a template.
+  for (auto at = text.find(from + '-'); at != std::string::npos;
+       at = text.find(from + '-', at + 1)) {
+    const auto dot = text.find('.' + from, at);
+    if (dot >= text.find_first_of(" \n", at)) continue;
+    text.replace(dot + 1, from.size(), to).replace(at, from.size(), to);
+    at = dot - from.size() + 2 * to.size();  // The last character of the new name.
+  }
   for (const char* form :
        {"\nname = \"{0}\"", "instances.{0}}}", "services.{0}}}", "{0}/password"}) {
     const std::string before = fmt::format(fmt::runtime(form), from);

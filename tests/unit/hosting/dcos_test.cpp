@@ -67,6 +67,8 @@ TEST_CASE("a built-in package is its job file, under any name", "[dcos]") {
     // Only the names of Java's packages have a dot on both sides.
     CHECK_FALSE(std::regex_search(other.to_toml(), std::regex("[.]" + name + "[^.]")));
     CHECK_THAT(other.to_toml(), !Catch::Contains(name + "/password"));
+    const JobSpec longer = job_with({{"service", {{"name", name + "-2"}}}}).value();
+    CHECK_THAT(longer.to_toml(), !Catch::Contains("-2-2"));
     CHECK_FALSE(job_with({{"service", {{"name", "a\"b"}}}}));
   }
 }
