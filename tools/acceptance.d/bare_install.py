@@ -71,7 +71,9 @@ def follow_readme(root: debian_root.DebianRoot) -> None:
     (root.path / "files/compose.yaml").write_text(json.dumps({"name": "shop", "services": {"web": web}}))
     block, = (one for one in (steps.ROOT / "README.md").read_text().split("```")[1::2] if "\ncluster up " in one)
     commands, down, rest = block.rpartition("cluster down")
-    root.run_as_user("the README's commands", f"cp /files/compose.yaml /files/busybox .{commands}{CHECK_APPLICATION}{down}{rest}")
+    script = f"cp /files/compose.yaml /files/busybox .{commands}{CHECK_APPLICATION}{down}{rest}"
+    if "hello" not in root.run_as_user("the README's commands", script).splitlines():
+        raise Failure("the README's task has not printed hello")
 
 
 def check_debian_packages(cache: installation.Cache, release: str, folder: pathlib.Path) -> None:
