@@ -8,7 +8,7 @@
 
 namespace cluster::jobs {
 
-// Those who see a project's job need not be allowed to see the other role.
+// A project's members may lack the permission to see the other role, so the text omits it.
 inline std::string booking_obstacle(BookingRecord booking, const JobSpec& job) {
   if (!project_of(job).empty()) booking.role = "another role";
   return "it is " + text_of(booking);
