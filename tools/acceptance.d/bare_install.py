@@ -61,6 +61,12 @@ def bare_system(cache: installation.Cache, release: str, files: Iterable[pathlib
         yield root
 
 
+def readme_block(start: str) -> str:
+    """Returns the README's block of commands that has a line with this start."""
+    block, = (one for one in (steps.ROOT / "README.md").read_text().split("```")[1::2] if f"\n{start}" in one)
+    return block
+
+
 def follow_readme(root: debian_root.DebianRoot) -> None:
     """Types the README's commands for a local cluster, and requests a file from the application before the last."""
     installation.require(busybox="busybox-static")
@@ -69,20 +75,32 @@ def follow_readme(root: debian_root.DebianRoot) -> None:
     shutil.copy(str(shutil.which("busybox")), root.path / "files")
     web = {"image": "oci:/files/image:1", "command": ["httpd", "-f"], "ports": ["8080:80"]}
     (root.path / "files/compose.yaml").write_text(json.dumps({"name": "shop", "services": {"web": web}}))
-    block, = (one for one in (steps.ROOT / "README.md").read_text().split("```")[1::2] if "\ncluster up " in one)
-    commands, down, rest = block.rpartition("cluster down")
+    commands, down, rest = readme_block("cluster up ").rpartition("cluster down")
     script = f"cp /files/compose.yaml /files/busybox .{commands}{CHECK_APPLICATION}{down}{rest}"
     if "hello" not in root.run_as_user("the README's commands", script).splitlines():
         raise Failure("the README's task has not printed hello")
 
 
 def check_debian_packages(cache: installation.Cache, release: str, folder: pathlib.Path) -> None:
+    check_all_packages(cache, release, folder)
+    check_single_packages(cache, release, folder)
+
+
+def check_all_packages(cache: installation.Cache, release: str, folder: pathlib.Path) -> None:
+    """Types the README's command that installs the packages, which includes those that they recommend."""
+    command = readme_block("sudo apt install ").partition("sudo ")[2]
+    with bare_system(cache, release, folder.glob("*.deb")) as root:
+        root.run("the README's installation", f"mkdir build; ln -s /files build/package; yes | {command}")
+        if kernels := list(root.path.glob("boot/vmlinuz*")):
+            raise Failure(f"the packages have brought the kernel {kernels[0].name}")
+        follow_readme(root)
+
+
+def check_single_packages(cache: installation.Cache, release: str, folder: pathlib.Path) -> None:
     """Adds one package at a time, so that it has only the dependencies that it and the earlier ones declare."""
     programs = ("tests/bindings/strict.c", "tests/install/outside", "examples/deploy.cpp", "bindings/go/examples/counter/main.go")
     with bare_system(cache, release, [*folder.glob("*.deb"), *(steps.ROOT / name for name in programs)]) as root:
         root.run("installing libcluster-tools", "apt-get -qy install /files/libcluster-tools_*.deb; test -d /etc/cluster")
-        if kernels := list(root.path.glob("boot/vmlinuz*")):
-            raise Failure(f"libcluster-tools has brought the kernel {kernels[0].name}")
         follow_readme(root)
         root.install("/files/libcluster1_*.deb", "/files/python3-pylibcluster_*.deb")
         root.run_as_user("the demo in Python", PYTHON_DEMO.format("python3"))
