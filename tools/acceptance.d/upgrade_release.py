@@ -20,11 +20,12 @@ CLANG = ("-DCMAKE_C_COMPILER=clang-19", "-DCMAKE_CXX_COMPILER=clang++-19")  # It
 SQLITE_HEADER = pathlib.Path("/usr/include/sqlite3.h")
 
 
-def build(cache: installation.Cache, *examples: str) -> pathlib.Path:
-    """Returns a directory that has the release's programs, and these examples, at the same paths as a build directory.
+def build(cache: installation.Cache) -> pathlib.Path:
+    """Returns a directory that has the release's programs at the same paths as a build directory.
 
-    Its example is built whenever it can be, so that all runs share one build.
+    It includes SHARDS if SQLite is installed, so that all runs share one build.
     """
+    examples = [SHARDS] if SQLITE_HEADER.exists() else []
     release = cache.path.resolve() / f"release-{NAME}"
     cache.path.mkdir(parents=True, exist_ok=True)
     with open(release.with_suffix(".lock"), "w", encoding="utf-8") as lock:
@@ -34,7 +35,7 @@ def build(cache: installation.Cache, *examples: str) -> pathlib.Path:
             shutil.rmtree(release, ignore_errors=True)
             source = release.with_suffix(".source")
             # The rename comes last, so an interrupted build leaves no release.
-            compile_in(source, *([SHARDS] if SQLITE_HEADER.exists() else [])).rename(release)
+            compile_in(source, *examples).rename(release)
             shutil.rmtree(source)
     return release
 

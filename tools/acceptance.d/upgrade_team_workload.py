@@ -89,10 +89,6 @@ class TeamWorkload:
         job = ("run", "--cpus", "0.1", "--mem", "32", "--set", SECRET.replace(" = ", "="), "--", "printenv", "TOKEN")
         expect(member.run(*job).strip(), self.token, "the secret in a new task")
 
-    def check_refusals(self, member: Operator) -> None:
-        expect_refusal(member, "secrets", "remove", f"{OTHER_PROJECT}~token")
-        expect_refusal(member, "quota", "set", PROJECT, "--limit", "cpus:100")
-
     def check_progress(self, member: Operator, admin: Operator) -> int:
         """Returns the number of the clients' requests, none of which may have failed."""
         before = {client: count_requests(member, client) for client in self.clients}
@@ -113,11 +109,19 @@ class TeamWorkload:
         expect_values(2, "the volume from an archive of the release")
 
 
-def expect_refusal(member: Operator, *arguments: str) -> None:
+def refusal_of(member: Operator, *arguments: str) -> str:
     try:
         member.run(*arguments)
     except Failure as refusal:
-        if "lacks the right" not in str(refusal):  # The release prints no errors as JSON.
-            raise
-    else:
-        raise Failure(f"a team's member may run cluster {' '.join(arguments)}")
+        return str(refusal)
+    raise Failure(f"a team's member may run cluster {' '.join(arguments)}")
+
+
+def check_refusals(old_member: Operator, new_member: Operator) -> None:
+    """The two use the CLI of the release, which prints no errors as JSON, and that of this build."""
+    for command in (("secrets", "remove", f"{OTHER_PROJECT}~token"), ("quota", "set", PROJECT, "--limit", "cpus:100")):
+        for member in (old_member, new_member):
+            if "lacks the right" not in (refusal := refusal_of(member, *command)):
+                raise Failure(refusal)
+        error = json.loads(refusal_of(new_member, *command, "--json").splitlines()[-1])
+        expect(error["code"], "permission", f"the code of the error {error}")

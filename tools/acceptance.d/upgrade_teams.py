@@ -17,7 +17,7 @@ from bare_machines import Machine
 from local_mesos import Failure, Operator, until
 from production import restore_master
 from upgrade_shards import HOSTS, ShardedLog
-from upgrade_team_workload import PROJECT, TeamWorkload
+from upgrade_team_workload import PROJECT, TeamWorkload, check_refusals
 from upgrade_workload import expect
 
 
@@ -41,7 +41,7 @@ class TeamUpgrade:
               "all agents are registered")
         for member in (self.old_member, self.member):
             self.workload.check(member)
-            self.workload.check_refusals(member)
+        check_refusals(self.old_member, self.member)
         expect(self.cluster.admin.rows("rights"), self.grants, "the grants")
         requests = self.workload.check_progress(self.member, self.admin)
         self.shards.check_progress()
@@ -121,7 +121,7 @@ def run(build: pathlib.Path, cache: installation.Cache) -> None:
         raise installation.Missing("install the Debian package libsqlite3-dev")
     if not all((build / program).exists() for program in ("apps/cluster/cluster", upgrade_release.SHARDS)):
         raise Failure(f"programs are missing in {build}: build the targets cluster_program and sqlite_shards")
-    machines.run_apart(__file__, str(upgrade_release.build(cache, upgrade_release.SHARDS)), str(build))
+    machines.run_apart(__file__, str(upgrade_release.build(cache)), str(build))
 
 
 if __name__ == "__main__":
