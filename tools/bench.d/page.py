@@ -268,8 +268,8 @@ def migration(records: list[Record]) -> Section:
     return Section("download by curl", [copy], [], details=table(
         ["", "ten volumes", "one volume", "ratio"], [["pause of the service (s)", ten, one, ten / one]]),
         introduction="## Migration\n\nThe client is 80 ms from both clusters. `migrate --until copy` crosses the link twice "
-                     "with mTLS, and syncs; the download crosses it once. TCP's send buffer limits both. A pause is the "
-                     "median of three, with almost empty volumes.")
+                     "with mTLS, and syncs; the download crosses it once. TCP's send buffer limits both, and each runs once. "
+                     "A pause is the median of three, with almost empty volumes.")
 
 
 SECTIONS = {section.__name__: section
