@@ -14,6 +14,7 @@ import debian_root
 import installation
 import steps
 from local_mesos import Failure
+from manual_setup import block_of
 
 RELEASES = ("bookworm", "trixie")
 RUN_A_TASK = """
@@ -61,12 +62,6 @@ def bare_system(cache: installation.Cache, release: str, files: Iterable[pathlib
         yield root
 
 
-def readme_block(start: str) -> str:
-    """Returns the README's block of commands that has a line with this start."""
-    block, = (one for one in (steps.ROOT / "README.md").read_text().split("```")[1::2] if f"\n{start}" in one)
-    return block
-
-
 def follow_readme(root: debian_root.DebianRoot) -> None:
     """Types the README's commands for a local cluster, and requests a file from the application before the last."""
     installation.require(busybox="busybox-static")
@@ -75,7 +70,7 @@ def follow_readme(root: debian_root.DebianRoot) -> None:
     shutil.copy(str(shutil.which("busybox")), root.path / "files")
     web = {"image": "oci:/files/image:1", "command": ["httpd", "-f"], "ports": ["8080:80"]}
     (root.path / "files/compose.yaml").write_text(json.dumps({"name": "shop", "services": {"web": web}}))
-    commands, down, rest = readme_block("cluster up ").rpartition("cluster down")
+    commands, down, rest = block_of("README.md", "\ncluster up ").rpartition("cluster down")
     script = f"cp /files/compose.yaml /files/busybox .{commands}{CHECK_APPLICATION}{down}{rest}"
     if "hello" not in root.run_as_user("the README's commands", script).splitlines():
         raise Failure("the README's task has not printed hello")
@@ -88,7 +83,7 @@ def check_debian_packages(cache: installation.Cache, release: str, folder: pathl
 
 def check_all_packages(cache: installation.Cache, release: str, folder: pathlib.Path) -> None:
     """Types the README's command that installs the packages, which includes those that they recommend."""
-    command = readme_block("sudo apt install ").partition("sudo ")[2]
+    command = block_of("README.md", "\nsudo apt install ").partition("sudo ")[2]
     with bare_system(cache, release, folder.glob("*.deb")) as root:
         root.run("the README's installation", f"mkdir build; ln -s /files build/package; yes | {command}")
         if kernels := list(root.path.glob("boot/vmlinuz*")):

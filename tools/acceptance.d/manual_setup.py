@@ -3,7 +3,14 @@ from __future__ import annotations
 
 import re
 
+import steps
 from bare_machines import Machine
+
+
+def block_of(page: str, text: str) -> str:
+    """Returns the only code block of the page that contains the text."""
+    block, = (one for one in (steps.ROOT / page).read_text().split("```")[1::2] if text in one)
+    return block
 
 
 class Reader:

@@ -11,10 +11,9 @@ import time
 
 import installation
 import machines
-import steps
 from bare_machines import Machine, Network
 from local_mesos import Failure, until
-from manual_setup import Reader
+from manual_setup import Reader, block_of
 from systemd_story import expect
 
 LIFETIME = 20  # Certificates last this many seconds.
@@ -32,8 +31,7 @@ placement = [{ attribute = "hostname", rule = "unique" }, { attribute = "hostnam
 
 def commands_of_manual() -> list[tuple[str, str]]:
     """Returns each machine's name and command."""
-    blocks = (steps.ROOT / "docs/operations/operating.md").read_text().split("```")[1::2]
-    block = next(block for block in blocks if "cluster create" in block)
+    block = block_of("docs/operations/operating.md", "cluster create")
     return re.findall(r"^([\w-]+)\$ +(.*?) *(?:#.*)?$", block, re.MULTILINE)
 
 
