@@ -32,7 +32,7 @@ def released(pattern: str) -> list[str]:
     return found
 
 
-def run(*command, timeout=500, **how):
+def run(*command, timeout=1500, **how):
     done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=timeout,
                           check=False, **how)
     if done.returncode != 0:

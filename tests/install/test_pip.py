@@ -62,7 +62,7 @@ class Pip(unittest.TestCase):
                           capture_output=True, check=False).returncode != 0:
             raise unittest.SkipTest("pip reaches no package index, from which it takes setuptools and cffi")
         run(cls.python, "-m", "pip", "install", *(wheels or [cls.url, cls.url + "-client"]),
-            env={**os.environ, "CMAKE_ARGS": options}, timeout=1500)
+            env={**os.environ, "CMAKE_ARGS": options})
 
     def test_the_pure_client_installs_beside_it_and_loads_no_library(self):
         self.assertIn("False", run(self.python, "-c", "import sys, pylibcluster_client; print('pylibcluster' in sys.modules)"))
