@@ -333,7 +333,7 @@ TEST_CASE("an agent that has less than is reserved learns what to do", "[master]
   world.apply_all();
 
   CHECK_THAT(world.heard<wire::AgentRefused>(again).at(0).error.context,
-             Catch::Matchers::Contains("must keep disk:50 for role eng"));
+             Catch::Contains("must keep disk:50 for role eng"));
 }
 
 }  // namespace cluster::master::test
