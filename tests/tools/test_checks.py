@@ -369,6 +369,11 @@ class Words(Tree):
         self.put("docs/a.md", "See /ro" "ot/notes and /tmp/x and /home/you.\n")
         self.expect(words.check(self.root), "docs/a.md:1: a path of one machine")
 
+    def test_a_matcher_that_differs_between_versions_of_catch2_is_found(self):
+        self.put("tests/catch.hpp", "using Matchers::EndsWith;\n")
+        self.put("tests/unit/a.cpp", 'auto a = Catch::Contains("a");\nauto b = Catch::Matchers::Contains("b");\n')
+        self.expect(words.check(self.root), "tests/unit/a.cpp:2: Catch::Matchers differs")
+
 
 class Standalone(Tree):
     def test_a_header_that_relies_on_its_includer_is_found(self):

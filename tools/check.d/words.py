@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Finds text that must not be in the tree: unfinished work, sleeps in tests, paths of one
-machine."""
+machine, and matchers that bypass tests/catch.hpp."""
 import os
 import re
 import sys
@@ -34,6 +34,9 @@ def check(root):
                 problems.append(f"{place}: unfinished work has no place on main")
             if MACHINE.search(line):
                 problems.append(f"{place}: a path of one machine")
+            if is_test and path != "tests/catch.hpp" and "Matchers::" in code[number - 1]:
+                problems.append(f"{place}: Catch::Matchers differs between Catch2 2 and 3; use the "
+                                "names of tests/catch.hpp, such as Catch::Contains")
             # Two kinds of sleep are allowed: the pause in a loop that polls until a deadline, and a
             # wait that shows that something does not happen.
             near = " ".join(lines[max(0, number - 8):number])

@@ -67,7 +67,7 @@ TEST_CASE("a leader whose priority becomes 0 leaves, also without a successor", 
   members.sim.run_for(8s);
   CHECK(members.leader(3) == 0);
   CHECK_THAT(members.log(3).health().reason,
-             Catch::Matchers::StartsWith("it knows no leader, and its own priority is 0"));
+             Catch::StartsWith("it knows no leader, and its own priority is 0"));
   CHECK_THAT(members.sim.wait(members.log(3).append(Bytes("+"))).error().context,
              Catch::Contains("priority is 0"));
 
