@@ -31,7 +31,8 @@ TEST_CASE("a shell that forks without end is stopped with everything that it sta
   TestCgroups cgroups;
   if (!cgroups.has("pids")) return;
   OpenDirectory directory;
-  TaskSpec spec = isolated_task("t", "bomb() { bomb | bomb & }; bomb; sleep 1000");
+  // The first shell forks only once, before the others: it would exit if a fork of its own failed.
+  TaskSpec spec = isolated_task("t", "bomb() { bomb | bomb & }; (bomb) & exec sleep 1000");
   spec.settings.processes_max = 30;
   ContainedTask task(directory.path(), spec, nullptr, cgroups.get());
   REQUIRE(task.problem().empty());
