@@ -61,7 +61,9 @@ endif()
 
 find_program(CLUSTER_MOLD mold)
 if(CLUSTER_MOLD AND NOT CLUSTER_FUZZ AND NOT CMAKE_CROSSCOMPILING)
-  add_link_options(-fuse-ld=mold)
+  # As with GNU ld, the data begins on a page of its own. Otherwise mold 1.10 can put thread-local variables just before
+  # that page, where nothing is mapped, and the program does not load (https://github.com/rui314/mold/issues/1151).
+  add_link_options(-fuse-ld=mold -Wl,-z,separate-code)
 endif()
 find_program(CLUSTER_CCACHE ccache)
 if(CLUSTER_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)

@@ -26,6 +26,9 @@ add_test(NAME "tools: the workers of the Spark example follow its demand"
          COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_spark_example.py -v)
 add_test(NAME "tools: a test program that fails at its start is noticed"
          COMMAND /usr/bin/env Catch2_DIR=${Catch2_DIR} python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_discovery.py -v)
+get_directory_property(link_options LINK_OPTIONS)
+add_test(NAME "tools: a program loads wherever its code ends"
+         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_linker.py ${CMAKE_CXX_COMPILER} ${link_options})
 add_executable(skip_probe skip_probe.cpp)
 target_link_libraries(skip_probe PRIVATE catch_main cluster_base cluster_options)
 cluster_precompiled(skip_probe cluster_precompiled_test)
