@@ -279,7 +279,9 @@ class BackupTest(ClusterTest):
         self.assertEqual([(new / name).read_text() for name in ("current", "a/file")], ["2", "2"])
         self.assertGreaterEqual((new / "log").stat().st_blocks, 2048)
         self.assertTrue(self.path("mover.0.data.incoming.replaced-*/precious").exists())
-        self.tasks = until(self.running, 30, "the instance runs")
+        # A service counts an instance only after `healthy_for`.
+        until(lambda: self.cluster.json("services", "mover")[0]["ready"] == 1, 30, "the instance is ready")
+        self.tasks = self.running()
         self.check_undisturbed()
 
     @unittest.skipUnless(shutil.which("rclone") and shutil.which("openssl"), "rclone or openssl is not installed")
