@@ -5,11 +5,12 @@ import json
 import os
 import platform
 import shutil
+import subprocess
 import tarfile
 import unittest
 from pathlib import Path
 
-from harness import HAS_ADAPTERS, Cluster, ClusterTest, program, until
+from harness import HAS_ADAPTERS, PROGRAM, Cluster, ClusterTest, program, until
 from namespaces import command, run_in_namespaces
 from test_image_pins import Registry
 
@@ -178,20 +179,42 @@ class ImageServicesTest(ImageServicesCase):
         self.assertEqual(1, done.returncode)
         self.assertEqual(before, self.running("web.1"))
 
-    @unittest.skipUnless(shutil.which("buildah"), "needs buildah")
-    def test_a_built_image_keeps_its_health_check(self):
+    def build_context(self, name, steps):
         base = Path(self.cluster.base)
-        (base / "built").mkdir()
-        shutil.copy(shutil.which("busybox"), base / "built/sh")
-        (base / "built/Dockerfile").write_text(
-            f"FROM scratch\nCOPY sh /bin/\nHEALTHCHECK CMD echo yes >/checked\nCMD {SERVER}\n")
+        (base / name).mkdir()
+        shutil.copy(shutil.which("busybox"), base / name / "sh")
+        (base / name / "Dockerfile").write_text(f"FROM scratch\nCOPY sh /bin/\n{steps}\n")
         (base / "storage.conf").write_text(f'[storage]\ndriver = "vfs"\nrunroot = "{base}/r"\ngraphroot = "{base}/g"\n')
         os.environ["CONTAINERS_STORAGE_CONF"] = str(base / "storage.conf")
         self.addCleanup(os.environ.pop, "CONTAINERS_STORAGE_CONF")
+        return str(base / name)
+
+    @unittest.skipUnless(shutil.which("buildah"), "needs buildah")
+    def test_a_built_image_keeps_its_health_check(self):
+        self.build_context("built", f"HEALTHCHECK CMD echo yes >/checked\nCMD {SERVER}")
 
         self.deploy("built", {"web": {"build": "."}})
 
         self.assertEqual(["yes"], self.shell("built~web", "read text </checked; echo $text"))
+
+    @unittest.skipUnless(shutil.which("buildah"), "needs buildah")
+    def test_a_run_step_keeps_the_limits_that_the_builder_may_not_raise(self):
+        context = self.build_context("limited", "RUN echo $(ulimit -Hn) $(ulimit -Hu) >/limits")
+        # The builder has at most 5,000 processes, and the kernel seems to allow more or fewer.
+        script = 'mount --bind "$0" /proc/sys/kernel/pid_max && exec "$@"'
+        restricted = ["prlimit", "--nofile=900", "--nproc=5000", "setpriv", "--bounding-set=-sys_resource"]
+        file = Path(self.cluster.base, "pid_max")
+        for pid_max, processes in ((4194304, 5000), (4000, 4000)):
+            with self.subTest(pid_max=pid_max):
+                file.write_text(f"{pid_max}\n")
+
+                built = subprocess.run(["unshare", "--mount", "sh", "-c", script, file, *restricted, PROGRAM, "build",
+                                        "--dir", self.cluster.directory, "--no-cache", "limited", context],
+                                       capture_output=True, text=True, timeout=120, check=False)
+
+                self.assertEqual(built.returncode, 0, built.stderr)
+                shown = self.cluster("run", "--image", built.stdout.strip(), "--", "sh", "-c", "read text </limits; echo $text")
+                self.assertEqual(shown.stdout, f"900 {processes}\n", shown.stderr)
 
     def test_removing_a_project_with_its_volumes_spares_external_ones(self):
         db = {"image": self.image("first", "/store/"), "volumes": ["outer:/outer", "inner:/inner"]}

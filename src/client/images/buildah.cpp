@@ -1,13 +1,18 @@
 #include "client/images/buildah.hpp"
 
+#include <linux/capability.h>
 #include <poll.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdlib>
 #include <deque>
 #include <filesystem>
+#include <fstream>
 #include <utility>
 #include <vector>
 
@@ -49,6 +54,24 @@ std::string registries_with_default() {
     if (text.find(setting) != std::string::npos) return {};
   }
   return "unqualified-search-registries = [\"docker.io\"]" + text;
+}
+
+// For root, buildah 1.39 raises two rlimits in each RUN step, which fails without CAP_SYS_RESOURCE,
+// as in most containers. Returns the `--ulimit` values that keep them as they are.
+std::vector<std::string> limits_that_cannot_rise() {
+  std::vector<std::string> limits;
+  if (::prctl(PR_CAPBSET_READ, CAP_SYS_RESOURCE) != 0) return limits;
+  const auto keep = [&](const std::string& name, auto resource, rlim_t wanted_by_buildah) {
+    if (rlimit own{}; ::getrlimit(resource, &own) == 0 && own.rlim_max < wanted_by_buildah)
+      limits.push_back(name + "=" + std::to_string(own.rlim_max));
+  };
+  constexpr rlim_t raised = 1 << 20;
+  keep("nofile", RLIMIT_NOFILE, raised);
+  // If it can, buildah first sets its own limit to pid_max, and could not return to a higher one.
+  rlim_t pid_max = raised;
+  std::ifstream("/proc/sys/kernel/pid_max") >> pid_max;
+  keep("nproc", RLIMIT_NPROC, std::min(pid_max, raised));
+  return limits;
 }
 
 class Buildah {
@@ -114,6 +137,7 @@ class Buildah {
     for (const auto& [name, value] : build_.labels) add("label", name + "=" + value);
     for (const auto& [name, value] : build_.contexts) add("build-context", name + "=" + value);
     for (const auto& [id, file] : build_.secrets) add("secret", "id=" + id + ",src=" + file);
+    for (const std::string& limit : limits_that_cannot_rise()) add("ulimit", limit);
     if (build_.no_cache) all.emplace_back("--no-cache");
     if (build_.pull) all.emplace_back("--pull=always");
     if (variable_or("BUILDAH_ISOLATION", "").empty() && !agentlib::has_program("crun") &&
