@@ -36,6 +36,7 @@ HAS_OWN_NETWORK = "--net" in os.environ.get("CLUSTER_TEST_NAMESPACES", "")
 CONTESTED_PORTS = set() if HAS_OWN_NETWORK else {"5050", "5051"}
 LASTING_CLAIMS = contextlib.ExitStack()
 atexit.register(LASTING_CLAIMS.close)
+OWN_PORTS = set()
 
 
 def until(condition, seconds, what):
@@ -111,7 +112,10 @@ def file_of_ports():
 
 
 def claim_port(port):
-    """Keeps other processes of tests from the port until this one ends; see tests/unit/sockets.hpp."""
+    """Reserves the port until this process ends; false if a test has done so before. See tests/unit/sockets.hpp."""
+    if port in OWN_PORTS:  # A process can lock the same byte again.
+        return False
+    OWN_PORTS.add(port)
     try:
         fcntl.lockf(file_of_ports(), fcntl.LOCK_EX | fcntl.LOCK_NB, 1, port)
     except OSError:
@@ -130,7 +134,7 @@ def free_ports(count):
                 one.bind(("127.0.0.1", port))
             except OSError:
                 continue
-        if port not in ports and claim_port(port):
+        if claim_port(port):
             ports.append(port)
     return ports
 

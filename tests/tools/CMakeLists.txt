@@ -26,6 +26,8 @@ add_test(NAME "tools: the workers of the Spark example follow its demand"
          COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_spark_example.py -v)
 add_test(NAME "tools: a test program that fails at its start is noticed"
          COMMAND /usr/bin/env Catch2_DIR=${Catch2_DIR} python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_discovery.py -v)
+add_test(NAME "tools: tests get each free port only once"
+         COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_ports.py -v)
 get_directory_property(link_options LINK_OPTIONS)
 add_test(NAME "tools: a program loads wherever its code ends"
          COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_linker.py ${CMAKE_CXX_COMPILER} ${link_options})
