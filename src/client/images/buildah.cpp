@@ -57,20 +57,20 @@ std::string registries_with_default() {
 }
 
 // For root, buildah 1.39 raises two rlimits in each RUN step, which fails without CAP_SYS_RESOURCE,
-// as in most containers. Returns the `--ulimit` values that keep them as they are.
+// as in most containers. Returns `--ulimit` values within the caller's hard limits.
 std::vector<std::string> limits_that_cannot_rise() {
   std::vector<std::string> limits;
   if (::prctl(PR_CAPBSET_READ, CAP_SYS_RESOURCE) != 0) return limits;
-  const auto keep = [&](const std::string& name, auto resource, rlim_t wanted_by_buildah) {
+  constexpr rlim_t wanted_by_buildah = 1 << 20;
+  const auto keep = [&](const std::string& name, auto resource, rlim_t most) {
     if (rlimit own{}; ::getrlimit(resource, &own) == 0 && own.rlim_max < wanted_by_buildah)
-      limits.push_back(name + "=" + std::to_string(own.rlim_max));
+      limits.push_back(name + "=" + std::to_string(std::min(own.rlim_max, most)));
   };
-  constexpr rlim_t raised = 1 << 20;
-  keep("nofile", RLIMIT_NOFILE, raised);
-  // If it can, buildah first sets its own limit to pid_max, and could not return to a higher one.
-  rlim_t pid_max = raised;
+  keep("nofile", RLIMIT_NOFILE, RLIM_INFINITY);
+  // buildah 1.28 first lowers its own limit to pid_max, and could not return to a higher one.
+  rlim_t pid_max = RLIM_INFINITY;
   std::ifstream("/proc/sys/kernel/pid_max") >> pid_max;
-  keep("nproc", RLIMIT_NPROC, std::min(pid_max, raised));
+  keep("nproc", RLIMIT_NPROC, pid_max);
   return limits;
 }
 
