@@ -45,7 +45,8 @@ class Connection:
 
     def head(self) -> Response:
         status = self.file.readline().split()
-        assert status, "the server closed the connection"
+        if not status:
+            raise ConnectionResetError("the server closed the connection")
         headers = {}
         while line := self.file.readline().strip():
             name, _, value = line.decode().partition(":")
@@ -87,7 +88,10 @@ class Stream:
         if not line:
             return b""
         data = self.connection.file.read(int(line, 16))
-        assert self.connection.file.readline() == b"\r\n"
+        end = self.connection.file.readline()
+        if not end:
+            raise ConnectionResetError("the server closed the connection within a chunk")
+        assert end == b"\r\n"
         return data
 
     def event(self) -> Message | None:
