@@ -10,7 +10,7 @@ import tarfile
 import unittest
 from pathlib import Path
 
-from harness import HAS_ADAPTERS, PROGRAM, Cluster, ClusterTest, program, until
+from harness import HAS_ADAPTERS, PROGRAM, SLOWNESS, Cluster, ClusterTest, program, until
 from namespaces import command, run_in_namespaces
 from test_image_pins import Registry
 
@@ -204,17 +204,22 @@ class ImageServicesTest(ImageServicesCase):
         script = 'mount --bind "$0" /proc/sys/kernel/pid_max && exec "$@"'
         restricted = ["prlimit", "--nofile=900", "--nproc=5000", "setpriv", "--bounding-set=-sys_resource"]
         file = Path(self.cluster.base, "pid_max")
-        for pid_max, processes in ((4194304, 5000), (4000, 4000)):
-            with self.subTest(pid_max=pid_max):
+        settings = Path(self.cluster.base, "containers.conf")
+        for pid_max, configured, limits in ((4194304, [], "900 5000"), (4000, [], "900 4000"),
+                                            (4000, ["nofile=300:400"], "400 4000"),
+                                            (4194304, ["core=0:0", "nproc=3000:3000"], "900 3000")):
+            with self.subTest(pid_max=pid_max, configured=configured):
                 file.write_text(f"{pid_max}\n")
+                settings.write_text(f"[containers]\ndefault_ulimits = {json.dumps(configured)}\n" if configured else "")
 
                 built = subprocess.run(["unshare", "--mount", "sh", "-c", script, file, *restricted, PROGRAM, "build",
                                         "--dir", self.cluster.directory, "--no-cache", "limited", context],
-                                       capture_output=True, text=True, timeout=120, check=False)
+                                       env={**os.environ, "CONTAINERS_CONF": str(settings)},
+                                       capture_output=True, text=True, timeout=60 * SLOWNESS, check=False)
 
                 self.assertEqual(built.returncode, 0, built.stderr)
                 shown = self.cluster("run", "--image", built.stdout.strip(), "--", "sh", "-c", "read text </limits; echo $text")
-                self.assertEqual(shown.stdout, f"900 {processes}\n", shown.stderr)
+                self.assertEqual(shown.stdout, f"{limits}\n", shown.stderr)
 
     def test_removing_a_project_with_its_volumes_spares_external_ones(self):
         db = {"image": self.image("first", "/store/"), "volumes": ["outer:/outer", "inner:/inner"]}

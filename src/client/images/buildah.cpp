@@ -12,7 +12,6 @@
 #include <cstdlib>
 #include <deque>
 #include <filesystem>
-#include <fstream>
 #include <utility>
 #include <vector>
 
@@ -60,7 +59,7 @@ std::string registries_with_default() {
 // as in most containers. Returns `--ulimit` values within the caller's hard limits.
 std::vector<std::string> limits_that_cannot_rise() {
   std::vector<std::string> limits;
-  if (::prctl(PR_CAPBSET_READ, CAP_SYS_RESOURCE) != 0) return limits;
+  if (::geteuid() != 0 || ::prctl(PR_CAPBSET_READ, CAP_SYS_RESOURCE) != 0) return limits;
   constexpr rlim_t wanted_by_buildah = 1 << 20;
   const auto keep = [&](const std::string& name, auto resource, rlim_t most) {
     if (rlimit own{}; ::getrlimit(resource, &own) == 0 && own.rlim_max < wanted_by_buildah)
@@ -68,9 +67,9 @@ std::vector<std::string> limits_that_cannot_rise() {
   };
   keep("nofile", RLIMIT_NOFILE, RLIM_INFINITY);
   // buildah 1.28 first lowers its own limit to pid_max, and could not return to a higher one.
-  rlim_t pid_max = RLIM_INFINITY;
-  std::ifstream("/proc/sys/kernel/pid_max") >> pid_max;
-  keep("nproc", RLIMIT_NPROC, pid_max);
+  const auto pid_max = agentlib::read_file("/proc/sys/kernel/pid_max");
+  keep("nproc", RLIMIT_NPROC,
+       pid_max ? std::strtoull(pid_max->c_str(), nullptr, 10) : RLIM_INFINITY);
   return limits;
 }
 
@@ -137,7 +136,9 @@ class Buildah {
     for (const auto& [name, value] : build_.labels) add("label", name + "=" + value);
     for (const auto& [name, value] : build_.contexts) add("build-context", name + "=" + value);
     for (const auto& [id, file] : build_.secrets) add("secret", "id=" + id + ",src=" + file);
-    for (const std::string& limit : limits_that_cannot_rise()) add("ulimit", limit);
+    const auto limits = without_configured(limits_that_cannot_rise());
+    if (!limits) return limits.error();
+    for (const std::string& limit : *limits) add("ulimit", limit);
     if (build_.no_cache) all.emplace_back("--no-cache");
     if (build_.pull) all.emplace_back("--pull=always");
     if (variable_or("BUILDAH_ISOLATION", "").empty() && !agentlib::has_program("crun") &&
@@ -147,6 +148,21 @@ class Buildah {
     }
     all.push_back(is_remote ? build_.context : context.string());
     return all;
+  }
+
+  // `--ulimit` would override `default_ulimits` of containers.conf. That setting may come from
+  // several files, and only the help shows the result: "ulimit options (default [nofile=1:2])".
+  Result<std::vector<std::string>> without_configured(std::vector<std::string> limits) {
+    if (limits.empty()) return limits;
+    const std::string file = layout_.directory + "/help";
+    if (auto shown = call({"build", "--help"}, file); !shown) return shown.error();
+    std::string line = agentlib::read_file(file).value_or("");
+    line.erase(0, line.find("--ulimit"));
+    line.resize(std::min(line.find('\n'), line.size()));
+    std::erase_if(limits, [&](const std::string& limit) {
+      return line.find(limit.substr(0, limit.find('=') + 1)) != std::string::npos;
+    });
+    return limits;
   }
 
   // Docker keeps these bits. The search is limited, because ignored directories may be huge.
