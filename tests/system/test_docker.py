@@ -4,6 +4,7 @@ import http.client
 import io
 import json
 import pathlib
+import select
 import shutil
 import socket
 import struct
@@ -13,6 +14,7 @@ import tarfile
 import unittest
 import urllib.parse
 
+from docker_api import read_streams
 from harness import HAS_ADAPTERS, PROGRAM, SLOWNESS, ClusterTest, until
 from namespaces import command, run_in_namespaces
 from optional_apis import enable_api
@@ -102,6 +104,34 @@ class DockerTest(ClusterTest):
         self.assertEqual(json.loads(events.readline())["Actor"]["Attributes"]["exitCode"], "3")
         self.get(path + "/json", status=404)
         until(lambda: not self.get("/volumes")["Volumes"], 20, "its anonymous volume is deleted")
+
+    def exit_with_unread_output(self):
+        """Returns the attached output, and the responses of /events and /wait, after the container has exited."""
+        path = self.create("head -c 24000000 /dev/zero; exit 3")  # More than the sockets hold.
+        events = self.deaths_of(path)
+        _, output = self.upgrade(path + "/attach?stream=1&stdout=1")
+        wait = self.send("POST", path + "/wait?condition=next-exit")
+        self.start(path)
+        until(lambda: self.get(path + "/json")["State"]["Status"] == "exited", 20, "the container has exited")
+        return output, events, wait
+
+    def deaths_of(self, path):
+        filters = {"event": ["die"], "container": [path.rpartition("/")[2]]}
+        return self.send("GET", "/events?filters=" + urllib.parse.quote(json.dumps(filters)))
+
+    def test_attached_output_precedes_the_reports_of_the_exit(self):
+        output, events, wait = self.exit_with_unread_output()
+        self.assertEqual(self.wait(self.start(self.create("exit 5"))), 5)  # Other containers are not held up.
+        self.assertEqual(select.select([events, wait], [], [], 0)[0], [])
+        self.assertEqual(len(read_streams(output)[1]), 24_000_000)
+        self.assertEqual(json.loads(events.readline())["Actor"]["Attributes"]["exitCode"], "3")
+        self.assertEqual(json.load(wait), {"StatusCode": 3})
+
+    def test_a_client_that_does_not_read_only_delays_the_reports_of_the_exit(self):
+        output, events, wait = self.exit_with_unread_output()
+        self.assertEqual(json.load(wait), {"StatusCode": 3})
+        self.assertEqual(json.loads(events.readline())["Actor"]["Attributes"]["exitCode"], "3")
+        self.assertEqual(len(read_streams(output)[1]), 24_000_000)
 
     def test_output_continues_after_the_input_and_a_later_attach_keeps_the_exit_code(self):
         path = self.create("wc -c; exit 4", OpenStdin=True, StdinOnce=True)

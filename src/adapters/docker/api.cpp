@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "adapters/docker/common/attached_streams.hpp"
 #include "adapters/docker/common/body_schema.hpp"
 #include "adapters/docker/engine/container_store.hpp"
 #include "adapters/docker/engine/routes.hpp"
@@ -67,7 +68,7 @@ class DockerApi final : public hosting::OptionalApi {
   }
 
  private:
-  Result<Reply> dispatch(hosting::Exchange& exchange, const Scope& scope) const {
+  Result<Reply> dispatch(hosting::Exchange& exchange, const Scope& scope) {
     const http::HttpRequest& head = exchange.request();
     std::string_view path = without_version(head.path);
     if (path.ends_with('/')) path.remove_suffix(1);
@@ -79,8 +80,8 @@ class DockerApi final : public hosting::OptionalApi {
       if (!body) return Error{Errc::invalid_argument, "invalid JSON: " + body.error().context};
       if (!body->is_object())
         return Error{Errc::invalid_argument, "the body must be a JSON object"};
-      Request request{scope, exchange, head.parameters, *std::move(name),
-                      canonical_body(route.path, *body)};
+      Request request{scope,           exchange,         attached_,
+                      head.parameters, *std::move(name), canonical_body(route.path, *body)};
       return route.handle(request);
     }
     return Error{Errc::not_found, "page not found: this cluster does not serve " + head.method +
@@ -88,6 +89,7 @@ class DockerApi final : public hosting::OptionalApi {
   }
 
   Routes routes_;
+  AttachedStreams attached_;
 };
 
 }  // namespace

@@ -15,8 +15,11 @@ namespace cluster::docker {
 
 using hosting::Scope;
 
+class AttachedStreams;
+
 struct Request : Scope {
   hosting::Exchange& exchange;
+  AttachedStreams& attached;
   const Query& query;
   std::string name{};  // The part of the path that the route's "*" stands for.
   Json body{};         // An object, also if the request has none.

@@ -2,9 +2,12 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <optional>
 #include <thread>
 #include <utility>
 
+#include "adapters/docker/common/attached_streams.hpp"
+#include "adapters/docker/engine/container_runs.hpp"
 #include "adapters/docker/engine/container_store.hpp"
 #include "adapters/docker/engine/output_stream.hpp"
 #include "adapters/docker/engine/routes.hpp"
@@ -132,6 +135,12 @@ Result<Reply> attach_container(Request& request, const Container& found) {
   ContainerWatch watch(request, found.id);
   auto container = watch.next();
   if (!container) return container.error();
+  const bool has_output = options.standard_output || options.standard_error;
+  const bool awaits_start = options.follow && !container->is_running() &&
+                            !(replays && container->phase == ContainerPhase::exited);
+  const std::uint32_t run = container->run + (awaits_start && !container->is_active() ? 1 : 0);
+  std::optional<AttachedStreams::Stream> stream;  // Clients start the container after the head.
+  if (has_output) stream.emplace(request.attached, found.id, run);
   OutputStream out(request, found.has_terminal, true);
   if (!options.follow && !replays) return streamed_reply();
   // Output that was dropped before this request is no gap of this stream.
@@ -139,15 +148,13 @@ Result<Reply> attach_container(Request& request, const Container& found) {
   if (container->is_running()) {
     // With `tail`, the response to the first input could precede the start of the reading.
     if (!replays) options.since = wall_now();
-  } else if (options.follow && !(replays && container->phase == ContainerPhase::exited)) {
+  } else if (awaits_start) {
     const Container before = *container;
-    const std::uint32_t run = before.run + (before.is_active() ? 0 : 1);
     while (container && (container->run < run || container->phase == ContainerPhase::starting))
       container = watch.next();
     if (!container || container->tasks == before.tasks) return streamed_reply();
     container->tasks = {container->task()};
   }
-  const bool has_output = options.standard_output || options.standard_error;
   const bool closes_input = json_at(config, "StdinOnce") == true && !found.has_terminal;
   std::stop_source detached;
   const std::stop_callback on_stop(request.stop, [&] { detached.request_stop(); });
@@ -223,6 +230,7 @@ Result<Reply> wait_for_container(Request& request, const Container& found) {
                                                        : std::optional<TaskInfo>();
       task && *task)
     follow_task(last, **task);
+  if (!last.is_active()) request.attached.await_end(found.id, last.run, request.stop);
   Json result = {{"StatusCode", last.exit_code}};
   if (!container && container.error().code != Errc::not_found)
     result = {{"StatusCode", 125}, {"Error", {{"Message", container.error().context}}}};

@@ -5,6 +5,7 @@
 #include <thread>
 #include <utility>
 
+#include "adapters/docker/common/attached_streams.hpp"
 #include "adapters/docker/engine/container_store.hpp"
 #include "adapters/docker/engine/engine_resources.hpp"
 #include "adapters/docker/engine/images.hpp"
@@ -100,6 +101,15 @@ void follow_container_tasks(const Scope& request, const std::stop_token& stop) {
   }
 }
 
+// The streams of an active run stay open, also through a restart in place.
+void await_attached_output(Request& request, const std::string& id) {
+  if (!request.attached.has_any(id)) return;
+  const auto container = find_container(request, id);
+  const std::uint32_t last_ended =
+      container ? container->run - (container->is_active() ? 1 : 0) : UINT32_MAX;
+  request.attached.await_end(id, last_ended, request.stop);
+}
+
 Result<Reply> get_engine_events(Request& request) {
   const auto filters = Filters::parse(
       request.query, {"config", "container", "daemon", "event", "image", "label", "network", "node",
@@ -113,15 +123,18 @@ Result<Reply> get_engine_events(Request& request) {
   auto past = request.records.list(event_records);
   if (!past) return past.error();
   request.exchange.begin_stream({.content_type = "application/json"});
-  const auto send = [&](const std::string& text) {
+  const auto send = [&](const std::string& text, bool is_new) {
     const auto event = marathon::parse_json(text);
     if (!event || !is_wanted_event(*event, *filters)) return;
     const WallTime at{std::chrono::milliseconds(number_at(*event, "timeNano") / 1'000'000)};
-    if (*since <= at && at <= end) request.exchange.write(text + "\n");
+    if (at < *since || end < at) return;
+    if (is_new && text_at(*event, "Action") == "die")
+      await_attached_output(request, text_at(json_at(*event, "Actor"), "ID"));
+    request.exchange.write(text + "\n");
   };
   if (!query_text(request.query, "since").empty() || *until != WallTime()) {
     std::ranges::stable_sort(past->records, {}, &hosting::Record::revision);
-    for (const hosting::Record& record : past->records) send(record.value);
+    for (const hosting::Record& record : past->records) send(record.value, false);
   }
   const std::jthread follower(
       [&](const std::stop_token& stop) { follow_container_tasks(request, stop); });
@@ -135,7 +148,7 @@ Result<Reply> get_engine_events(Request& request) {
     }
     revision = more->revision;
     for (const hosting::RecordChange& change : more->changes) {
-      if (change.after) send(*change.after);
+      if (change.after) send(*change.after, true);
     }
   }
   return streamed_reply();
