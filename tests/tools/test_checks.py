@@ -177,6 +177,21 @@ class NewFiles(Tree):
         self.put(".clang-tidy", "Checks: 'bugprone-*'\nWarningsAsErrors: '*'\n")
         self.expect(tidy.check(self.root, "build"), "src/new.cpp:1")
 
+    def test_edited_sources_must_compile_outside_their_group(self):
+        self.put("src/first.cpp", "using Json = int;\n")
+        self.put("src/second.cpp", "Json value;\n")
+        unit = os.path.join(self.root, "build/Unity/unity_0.cxx")
+        self.put(unit, "".join(f'#include "{self.root}/src/{name}.cpp"\n' for name in ("first", "second")))
+        self.put("build/compile_commands.json",
+                 json.dumps([{"directory": self.root, "file": unit, "command": f"c++ -o unit.o -c {unit}"}]))
+        self.commit()
+        self.put(tidy.PASSED_FILE, self.git("rev-parse", "HEAD"))
+        build = os.path.join(self.root, "build")
+        self.expect(sources.check_edited(build, self.root))
+        self.put("src/second.cpp", "Json other;\n")
+        self.commit()
+        self.expect(sources.check_edited(build, self.root), "second.cpp: does not compile alone")
+
     def test_changed_limits_the_checks_to_edited_and_new_files(self):
         self.put("src/new.hpp", "struct New;\n")
         self.expect(shape.check(self.root), "src/new.hpp", "src/old.hpp")

@@ -2,6 +2,7 @@
 """Checks that each source compiles alone, in a build that compiles several of them as one.
 
 There a source can use what an earlier one has declared or included, which breaks every other build.
+`sources.py BUILD` checks all sources, and `sources.py BUILD ROOT` those that differ from the commit in tidy.PASSED_FILE.
 """
 import concurrent.futures
 import os
@@ -12,6 +13,7 @@ import sys
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import compile_commands
+import tidy
 import tree
 
 
@@ -26,15 +28,24 @@ def problems_of(entry: dict[str, str], source: str) -> list[str]:
     return [f"{source}: does not compile alone: {errors[0] if errors else done.stderr}"]
 
 
-def check(build: str) -> list[str]:
+def check(build: str, only: set[str] | None = None) -> list[str]:
     commands = os.path.join(build, "compile_commands.json")
     if not os.path.exists(commands):
         return [f"{commands} is missing: run tools/test first"]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         results = [pool.submit(problems_of, entry, source) for source, entry in compile_commands.read(pathlib.Path(commands))
-                   if compile_commands.is_unity(entry) and source.endswith(".cpp")]
+                   if compile_commands.is_unity(entry) and source.endswith(".cpp")
+                   and (only is None or os.path.realpath(source) in only)]
     return [problem for result in results for problem in result.result()]
 
 
+def check_edited(build: str, root: str) -> list[str]:
+    changed = tree.changed_files(root, tree.read(root, tidy.PASSED_FILE).strip())
+    if changed is None or not os.path.exists(os.path.join(build, "compile_commands.json")):
+        tree.skip(f"it needs git, the commit in {tidy.PASSED_FILE}, and the build {build}")
+        return []
+    return check(build, {os.path.realpath(os.path.join(root, name)) for name in changed & {*tree.cpp_files_to_check(root)}})
+
+
 if __name__ == "__main__":
-    sys.exit(tree.report(check(sys.argv[1])))
+    sys.exit(tree.report(check_edited(*sys.argv[1:]) if sys.argv[2:] else check(sys.argv[1])))

@@ -21,19 +21,20 @@ std::uint32_t launches_of(const JobRecord& job, const JobTask& task) {
 JobCount count_tasks(const JobRecord& job, std::size_t stage) {
   JobCount all;
   if (stage >= job.tasks.size()) return all;
-  using Outcome = StageRecord::Outcome;
-  const Outcome outcome = stage < job.stages.size() ? job.stages[stage].outcome : Outcome::open;
+  const auto outcome =
+      stage < job.stages.size() ? job.stages[stage].outcome : StageRecord::Outcome::open;
   job.tasks[stage].for_each_run([&](std::size_t, std::size_t count, const JobTask& task) {
     all.launches += count * launches_of(job, task);
     all.failures += count * task.failures;
     all.losses += count * task.losses;
     const bool is_idle = job.spec.kind == JobKind::service && !is_wanted(task) &&
                          task.state != JobTask::State::launched;
-    if (is_idle || (outcome == Outcome::skipped && is_unneeded(job.stages[stage]))) return;
+    if (is_idle || (outcome == StageRecord::Outcome::skipped && is_unneeded(job.stages[stage])))
+      return;
     all.total += count;
     switch (effective_state(job.spec, task)) {
       case JobTask::State::waiting:
-        all.waiting += outcome == Outcome::open && is_wanted(task) ? count : 0;
+        all.waiting += outcome == StageRecord::Outcome::open && is_wanted(task) ? count : 0;
         break;
       case JobTask::State::launched: all.launched += count; break;
       case JobTask::State::succeeded: all.succeeded += count; break;
