@@ -224,7 +224,7 @@ Result<void> Node::Impl::open_agent(Runtime& runtime) {
     follow_masters(with.masters);
     AgentParts::on_masters(*agent, [this](const auto& masters) { follow_masters(masters); });
     if (network) network->start_proxy(inner->host(), *agent, with);
-    AgentParts::on_home(*agent, [this](const Endpoint& master) { follow_home(master); });
+    AgentParts::on_home(*agent, [this](const Endpoint& home) { follow_home(home); });
     if (options.agent_gateway) options.agent_gateway->serve(*agent, with);
   });
   return {};
@@ -240,12 +240,12 @@ void Node::Impl::follow_masters(const std::vector<Endpoint>& masters) {
   if (backend != nullptr) backend->set_masters(masters);
 }
 
-void Node::Impl::follow_home(const Endpoint& master) {
+void Node::Impl::follow_home(const Endpoint& home) {
   if (is_closed) return;
-  agent_home = master;
-  if (network) network->set_home(master);
-  if (socket) socket->set_home(master);
-  if (backend != nullptr) backend->set_home(master);
+  agent_home = home;
+  if (network) network->set_home(home);
+  if (socket) socket->set_home(home);
+  if (backend != nullptr) backend->set_home(home);
 }
 
 // Without the socket the node works, but tools that need it do not.

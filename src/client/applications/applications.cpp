@@ -87,11 +87,11 @@ Result<void> ApplicationSpec::check() const {
     if (!checked)
       return reasons::reworded(checked.error(), job.spec.name + ": " + checked.error().context);
   }
-  for (const auto& [name, value] : secrets) {
-    if (auto checked = check_secret_name(name); !checked) return checked;
+  for (const auto& [secret, value] : secrets) {
+    if (auto checked = check_secret_name(secret); !checked) return checked;
     if (value.size() <= rules::secret_size_max) continue;
-    return Error{Errc::invalid_argument, fmt::format("secret {} has {} bytes; the most is {}", name,
-                                                     value.size(), rules::secret_size_max)};
+    return Error{Errc::invalid_argument, fmt::format("secret {} has {} bytes; the most is {}",
+                                                     secret, value.size(), rules::secret_size_max)};
   }
   if (auto checked = calls::check_application_ports(*this); !checked) return checked;
   return calls::check_order(jobs);

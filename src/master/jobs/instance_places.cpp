@@ -3,6 +3,8 @@
 #include <map>
 #include <set>
 
+#include "api/model/project_scope.hpp"
+
 namespace cluster::jobs {
 
 namespace {
