@@ -1,7 +1,9 @@
 // Tests the requests about tasks and jobs, and how their results are found.
 #include "tests/unit/operator/tool_world.hpp"
 
+#include "api/wire/access_messages.hpp"
 #include "api/wire/monitor_messages.hpp"
+#include "api/wire/resource_messages.hpp"
 
 namespace cluster::operators::test {
 namespace {
