@@ -108,7 +108,8 @@ void CommandCalls::transfer_leadership(NodeId to, Promise<Leadership> promise,
                                        const CallOptions& options) {
   if (auto refusal = runner_.refusal()) return promise.complete(*std::move(refusal));
   const Leadership& leadership = runner_.status().leadership;
-  if (leadership.leader == to) {
+  // A follower asks its leader, which may have failed a moment ago.
+  if (leadership.leader == to && leadership.is_self) {
     promise.complete(leadership);
     // The leader must know that it is wanted, or balancing and priorities may move the leadership.
     const bool has_priorities =
@@ -125,8 +126,9 @@ void CommandCalls::transfer_leadership(NodeId to, Promise<Leadership> promise,
   transfers_.add({to, tag}, std::move(promise), runner_.terms_of(options));
   Promise<CommandResponse> commanded;
   commanded.op().then(lifeline_.guard([this, tag](Result<CommandResponse> response) {
+    if (response) return on_leadership(runner_.status().leadership);  // It may have led already.
     // If the command may have been carried out, wait for the change of leadership itself.
-    if (response || response.error().outcome == Outcome::maybe) return;
+    if (response.error().outcome == Outcome::maybe) return;
     auto refused = transfers_.take([&](const Transfer& one) { return one.command == tag; });
     if (refused) refused->complete(std::move(response).error());
   }));

@@ -152,3 +152,16 @@ TEST_CASE("hosts balance leaders only among equal priorities", "[priority]") {
   CHECK_FALSE(hosts.sim().run_until([&] { return led_by(3) > 0; }, 10s));
   CHECK(led_by(2) == 3);
 }
+
+TEST_CASE("a follower confirms a transfer to its leader only while that one is up", "[priority]") {
+  SteeredMembers members(GENERATE(false, true), {1, 1, 1});
+  testing::Cluster& sim = members.sim;
+  must(sim.wait(members.log(1).transfer_leadership(NodeId(1))));
+  sim.run_for(1s);
+  CHECK(must(sim.wait(members.log(2).transfer_leadership(NodeId(1)))).leader == NodeId(1));
+
+  members.crash(1);
+  REQUIRE(members.leader(2) == 1);
+
+  CHECK_FALSE(sim.wait(members.log(2).transfer_leadership(NodeId(1))));
+}
