@@ -212,7 +212,7 @@ class Node(Part):
 
     async def serving(self, timeout: float = 60) -> NodeStatus:
         """Waits until this node serves. After `timeout` seconds it raises `TimedOut` with the
-        reason."""
+        reason. A member's own agent may register a moment later; see `agent_problem`."""
         status: NodeStatus = await self._runtime._ask_for(
             _status, lib.cluster_node_wait, self._handle(), max(1, round(timeout * 1000)))
         return status

@@ -29,7 +29,8 @@ def test_a_project_migrates_to_a_context(tmp_path, monkeypatch):
                                        enrollment=cluster.Enrollment(create=True),
                                        agent=cluster.AgentOptions(resources="cpus:2;mem:1024"))
         stack.push_async_callback(node.stop_agent, kill_tasks=True)
-        await node.serving(PATIENCE)
+        while (await node.serving(PATIENCE)).agent_problem:  # A member serves before its agent has registered.
+            await asyncio.sleep(0.01)
         token = await node.client().create_join_token(kind="user", user="alice", rights=["operator"])
         await cluster.login(tmp_path / "cluster/contexts" / name, token.token)
         return node.client()
