@@ -1,5 +1,6 @@
 """Docker's Engine API on the wire. `tools/acceptance docker` uses the real clients."""
 import base64
+import concurrent.futures
 import http.client
 import io
 import json
@@ -106,29 +107,38 @@ class DockerTest(ClusterTest):
         until(lambda: not self.get("/volumes")["Volumes"], 20, "its anonymous volume is deleted")
 
     def exit_with_unread_output(self):
-        """Returns the attached output, and the responses of /events and /wait, after the container has exited."""
+        """Returns the path of an exited container, its attached output, and the responses of /events and /wait."""
         path = self.create("head -c 24000000 /dev/zero; exit 3")  # More than the sockets hold.
         events = self.deaths_of(path)
         _, output = self.upgrade(path + "/attach?stream=1&stdout=1")
         wait = self.send("POST", path + "/wait?condition=next-exit")
         self.start(path)
         until(lambda: self.get(path + "/json")["State"]["Status"] == "exited", 20, "the container has exited")
-        return output, events, wait
+        return path, output, events, wait
 
-    def deaths_of(self, path):
+    def deaths_of(self, path, **query):
         filters = {"event": ["die"], "container": [path.rpartition("/")[2]]}
-        return self.send("GET", "/events?filters=" + urllib.parse.quote(json.dumps(filters)))
+        return self.send("GET", "/events?" + urllib.parse.urlencode({"filters": json.dumps(filters), **query}))
 
     def test_attached_output_precedes_the_reports_of_the_exit(self):
-        output, events, wait = self.exit_with_unread_output()
+        _, output, events, wait = self.exit_with_unread_output()
         self.assertEqual(self.wait(self.start(self.create("exit 5"))), 5)  # Other containers are not held up.
         self.assertEqual(select.select([events, wait], [], [], 0)[0], [])
         self.assertEqual(len(read_streams(output)[1]), 24_000_000)
         self.assertEqual(json.loads(events.readline())["Actor"]["Attributes"]["exitCode"], "3")
         self.assertEqual(json.load(wait), {"StatusCode": 3})
 
+    def test_attached_output_precedes_a_replayed_exit(self):
+        path, output, events, _ = self.exit_with_unread_output()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            replayed = pool.submit(self.deaths_of(path, since=1).readline)
+            self.assertEqual(self.wait(self.start(self.create("exit 5"))), 5)
+            self.assertFalse(replayed.done())
+            self.assertEqual(len(read_streams(output)[1]), 24_000_000)
+            self.assertEqual(replayed.result(), events.readline())
+
     def test_a_client_that_does_not_read_only_delays_the_reports_of_the_exit(self):
-        output, events, wait = self.exit_with_unread_output()
+        _, output, events, wait = self.exit_with_unread_output()
         self.assertEqual(json.load(wait), {"StatusCode": 3})
         self.assertEqual(json.loads(events.readline())["Actor"]["Attributes"]["exitCode"], "3")
         self.assertEqual(len(read_streams(output)[1]), 24_000_000)

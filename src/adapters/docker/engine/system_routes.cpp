@@ -123,18 +123,18 @@ Result<Reply> get_engine_events(Request& request) {
   auto past = request.records.list(event_records);
   if (!past) return past.error();
   request.exchange.begin_stream({.content_type = "application/json"});
-  const auto send = [&](const std::string& text, bool is_new) {
+  const auto send = [&](const std::string& text) {
     const auto event = marathon::parse_json(text);
     if (!event || !is_wanted_event(*event, *filters)) return;
     const WallTime at{std::chrono::milliseconds(number_at(*event, "timeNano") / 1'000'000)};
     if (at < *since || end < at) return;
-    if (is_new && text_at(*event, "Action") == "die")
+    if (text_at(*event, "Action") == "die")
       await_attached_output(request, text_at(json_at(*event, "Actor"), "ID"));
     request.exchange.write(text + "\n");
   };
   if (!query_text(request.query, "since").empty() || *until != WallTime()) {
     std::ranges::stable_sort(past->records, {}, &hosting::Record::revision);
-    for (const hosting::Record& record : past->records) send(record.value, false);
+    for (const hosting::Record& record : past->records) send(record.value);
   }
   const std::jthread follower(
       [&](const std::stop_token& stop) { follow_container_tasks(request, stop); });
@@ -148,7 +148,7 @@ Result<Reply> get_engine_events(Request& request) {
     }
     revision = more->revision;
     for (const hosting::RecordChange& change : more->changes) {
-      if (change.after) send(*change.after, true);
+      if (change.after) send(*change.after);
     }
   }
   return streamed_reply();
