@@ -1,7 +1,7 @@
 #include "api/model/format.hpp"
 
 #ifndef CLUSTER_STATE_FORMAT
-#define CLUSTER_STATE_FORMAT 12
+#define CLUSTER_STATE_FORMAT 13
 #endif
 
 namespace cluster::registry {

@@ -42,6 +42,7 @@
 //      ended jobs expire by age, share their room fairly, and keep the records of their failures
 //      stages and jobs that never began are skipped; a stopped batch runs its clean-up
 //      the document of a removed team ends its grants, tokens, quota and history
+//  13  docs/PROTOCOL.md, "Several versions at once", lists what it adds
 //
 // Masters of different versions write the newest format that all of them read. Only a log entry
 // raises the format: docs/concepts/key-value-store.md, "Formats".
@@ -112,6 +113,7 @@ inline constexpr std::uint32_t format_of_scaling_causes = 12;
 inline constexpr std::uint32_t format_of_fencing = 12;
 inline constexpr std::uint32_t format_of_job_lifetimes = 12;
 inline constexpr std::uint32_t format_of_drain_times = 12;
+inline constexpr std::uint32_t format_of_safe_defaults = 13;
 
 // Fails with `unsupported` if this program cannot read the format. `by` is the version that raised
 // the format.
