@@ -27,7 +27,7 @@ function(cluster_with_format name format)
 endfunction()
 cluster_with_format(cluster_first 4)
 cluster_with_format(cluster_format_10 10)
-cluster_with_format(cluster_previous 11)  # The format of the last release.
+cluster_with_format(cluster_previous 12)  # The format of the last release.
 add_custom_target(system_test_programs)
 add_dependencies(system_test_programs cluster_program cluster_first cluster_format_10 cluster_previous log_node sync_fault
   clock_shift convert_layer)

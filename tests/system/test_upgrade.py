@@ -16,7 +16,7 @@ FORMAT_10 = os.environ.get("CLUSTER_FORMAT_10", "")
 PREVIOUS = os.environ.get("CLUSTER_PREVIOUS", "")
 MEMBERS = (1, 2, 3)
 # The newest format of the cluster's state that each version reads.
-FORMAT = {FIRST: 4, FORMAT_10: 10, PREVIOUS: 11, PROGRAM: 12}
+FORMAT = {FIRST: 4, FORMAT_10: 10, PREVIOUS: 12, PROGRAM: 13}
 
 
 class Masters:

@@ -18,8 +18,6 @@ if(CLUSTER_APPS AND CLUSTER_ADAPTERS AND CLUSTER_BINDINGS AND NOT CLUSTER_SANITI
 endif()
 add_test(NAME "tools: a quick run builds and tests what is near a change"
          COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_quick.py ${complete_build})
-add_test(NAME "tools: a failed test of the last release needs an upgrade note"
-         COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_released.py -v)
 add_test(NAME "tools: a release names its commit, and its acceptance runs resume"
          COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_release.py -v)
 add_test(NAME "tools: the workers of the Spark example follow its demand"

@@ -11,7 +11,7 @@ import installation
 import local_mesos
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-COMMIT = (ROOT / "tests/released/commit.txt").read_text().strip()
+COMMIT = (ROOT / "tests/golden/commit.txt").read_text().strip()
 NAME = COMMIT[:8]
 PROGRAMS = ("cluster", "cluster-supervisor")
 SHARDS = "examples/sqlite_shards"
