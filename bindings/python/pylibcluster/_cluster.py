@@ -20,7 +20,7 @@ from pylibcluster._options import check_options
 from pylibcluster._pool import Call, Function, Plan, Pool, Progress
 from pylibcluster._resources import Resources
 from pylibcluster._scheduler import setting_text
-from pylibcluster._sending import by_value, dump_arguments, dumps, main_script, read_files
+from pylibcluster._sending import Modules, by_value, dump_arguments, dumps, main_script, read_files
 from pylibcluster._submitter import ABANDON_AFTER
 from pylibcluster._worker import FUNCTIONS_MAX
 from pylibcluster.api import AgentInfo, JobSpec
@@ -124,7 +124,7 @@ class Cluster(Executor):
         self._starting = threading.Lock()
         self._pool: Pool | None = None
         numbers = itertools.count()
-        # Workers know a function by its number, so equal ones are sent and loaded once.
+        # Workers know a function by its number, so equal ones are sent once.
         self._function = functools.lru_cache(FUNCTIONS_MAX)(
             lambda data, name, chunk: Function(name, data, next(numbers), chunk))
 
@@ -210,7 +210,7 @@ class Cluster(Executor):
             setup={"environment": {**own, **given.get("environment", {})}, "files": read_files(given.get("files", ())),
                    "arguments": sys.argv, "path": sys.path, "version": sys.version_info[:2],
                    "main": main_script(), "by_value": by_value() is not None},
-            modules=frozenset(["cloudpickle", *given.get("modules", ())]), attempts=given.get("attempts", 3),
+            modules=Modules(["cloudpickle", *given.get("modules", ())]), attempts=given.get("attempts", 3),
             shows_output=given.get("output", True), shows_progress=given.get("progress", False))
 
 

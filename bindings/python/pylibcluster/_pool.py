@@ -22,7 +22,7 @@ from pylibcluster._client import Client
 from pylibcluster._discovery import Target
 from pylibcluster._errors import Cancelled, ClusterError
 from pylibcluster._link import CHOOSE, CONNECT, WAIT, Link, exception_of
-from pylibcluster._sending import by_value, size_of, source_of
+from pylibcluster._sending import Modules, by_value, size_of
 from pylibcluster._submitter import choose_project, submit_compatibly
 from pylibcluster._worker import Pickled, unpickled
 from pylibcluster.api import AgentInfo, JobHandle, JobSpec
@@ -85,7 +85,7 @@ class Plan:
     make_job: Callable[[Sequence[AgentInfo], list[str]], JobSpec]  # Takes the agents and the command.
     pythons: tuple[str, str]  # Interpreters. The second is for machines that lack the first.
     setup: Mapping[str, Any]
-    modules: frozenset[str]
+    modules: Modules
     attempts: int
     shows_output: bool
     shows_progress: bool
@@ -350,7 +350,7 @@ class Pool:
                 while calls:
                     kind, *rest = await link.receive()
                     if kind == "module":
-                        await link.send("module", source_of(rest[0], self._plan.modules))
+                        await link.send("module", self._plan.modules.source_of(rest[0]))
                     else:
                         self._on_results(function, calls, *rest)
             await link.send("end", None)

@@ -1,6 +1,7 @@
 """Prepares what a `Cluster` sends to its workers: functions, values, and the text of the program's modules."""
 from __future__ import annotations
 
+import contextlib
 import functools
 import importlib
 import os
@@ -96,30 +97,46 @@ def _find(name: str) -> ModuleSpec | None:
         return spec
 
 
-def source_of(name: str, installed: Collection[str]) -> Source | None:
-    """Returns a module for workers, or None if they must have it themselves. Those are all that are
-    installed here, except the packages in `installed`, and all that are not written in Python."""
-    try:
-        return _source_of(name, installed)
-    except Exception:  # It cannot be read, or imports are customized in a way that fails here.
-        return None
+class Modules:
+    """The modules that workers get from the program. Each is read once, so all workers run one version:
+    those that are imported when the pool starts are read then, and the others on their first use."""
 
+    def __init__(self, installed: Collection[str]) -> None:
+        self._installed = installed
+        self._read = functools.cache(lambda file: decode_source(Path(file).read_bytes()))
+        self._sources: dict[str, Source | None] = {}
+        for name in list(sys.modules):
+            with contextlib.suppress(Exception):  # The workers then need their own copy.
+                if (spec := self._spec_of(name)) is not None and str(spec.origin).endswith(".py"):
+                    self._read(spec.origin)
 
-def _source_of(name: str, installed: Collection[str]) -> Source | None:
-    package = name.partition(".")[0]
-    spec = None if package in sys.stdlib_module_names else _find(name)
-    if spec is None or spec.name.partition(".")[0] == "pylibcluster":  # Also as `import cluster`.
-        return None
-    places = [spec.origin] if spec.has_location and spec.origin else list(spec.submodule_search_locations or [])
-    is_installed = any({"site-packages", "dist-packages"} & set(Path(place).parts) for place in places)
-    if is_installed and package not in installed:
-        return None
-    is_package = spec.submodule_search_locations is not None
-    data = _data_of(name, list(spec.submodule_search_locations or [])) if name == package else {}
-    if not spec.has_location:  # A folder without an `__init__.py`.
-        return ("", f"<{name}>", True, data) if is_package else None
-    file = Path(str(spec.origin))
-    return (decode_source(file.read_bytes()), str(file), is_package, data) if file.suffix == ".py" else None
+    def source_of(self, name: str) -> Source | None:
+        """Returns None if workers must have the module themselves. Those are all that are installed
+        here, except the packages in `installed`, and all that are not written in Python."""
+        if name not in self._sources:
+            self._sources[name] = None
+            with contextlib.suppress(Exception):  # It cannot be read, or a customized import fails here.
+                self._sources[name] = self._load(name)
+        return self._sources[name]
+
+    def _spec_of(self, name: str) -> ModuleSpec | None:
+        package = name.partition(".")[0]
+        spec = None if package in sys.stdlib_module_names else _find(name)
+        if spec is None or spec.name.partition(".")[0] == "pylibcluster":  # Also as `import cluster`.
+            return None
+        places = [spec.origin] if spec.has_location and spec.origin else list(spec.submodule_search_locations or [])
+        is_installed = any({"site-packages", "dist-packages"} & set(place.split(os.sep)) for place in places)
+        return None if is_installed and package not in self._installed else spec
+
+    def _load(self, name: str) -> Source | None:
+        if (spec := self._spec_of(name)) is None:
+            return None
+        is_package = spec.submodule_search_locations is not None
+        data = {} if "." in name else _data_of(name, list(spec.submodule_search_locations or []))
+        if not spec.has_location:  # A folder without an `__init__.py`.
+            return ("", f"<{name}>", True, data) if is_package else None
+        file = str(spec.origin)
+        return (self._read(file), file, is_package, data) if file.endswith(".py") else None
 
 
 def _data_of(package: str, folders: Sequence[str]) -> Files:

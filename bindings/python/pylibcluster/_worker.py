@@ -216,6 +216,15 @@ class AbsentLibrary(importlib.abc.MetaPathFinder, importlib.abc.Loader):
         module.__dict__["__getattr__"] = attribute
 
 
+def fresh_for_each_call(function: Any, data: bytes) -> Any:
+    """Keeps calls from seeing each other's changes to a closure, an object or bound arguments. A
+    module's own function has only its globals, which last as they do in `ProcessPoolExecutor`."""
+    if isinstance(function, types.FunctionType) and "<" not in function.__qualname__ and not function.__closure__:
+        return function
+    unused = [function]
+    return lambda *given, **named: (unused.pop() if unused else pickle.loads(data))(*given, **named)
+
+
 class Batch:
     """Calls of one function."""
 
@@ -334,7 +343,7 @@ class Worker:
     def _function(self, batch: Batch) -> tuple[Any, bytes]:
         if batch.data is not None:
             try:
-                found = self._loads(batch.data), b""
+                found = fresh_for_each_call(self._loads(batch.data), batch.data), b""
             except BaseException as problem:
                 found = None, self._describe(problem)
             self._functions[batch.function] = found

@@ -16,6 +16,11 @@ def double(x):
     return 2 * x
 
 
+def scale(weights, factor):
+    weights[:] = [one * factor for one in weights]
+    return sum(weights)
+
+
 def fail(x):
     raise Odd(x, 7)
 

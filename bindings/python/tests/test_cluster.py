@@ -1,8 +1,10 @@
 """Functions that run on a cluster. The cluster is one that `cluster up` starts."""
 import asyncio
 import concurrent.futures
+import functools
 import os
 import pathlib
+import random
 import subprocess
 import sys
 import threading
@@ -11,7 +13,7 @@ import time
 import pytest
 
 import pylibcluster as cluster
-from cluster_functions import Block, Odd, die_once, double, fail, refill, touch_and_wait, wait_for
+from cluster_functions import Block, Odd, die_once, double, fail, refill, scale, touch_and_wait, wait_for
 from conftest import PATIENCE, free_port, supervisor
 
 EXAMPLES = pathlib.Path(__file__).parent.parent / "examples"
@@ -47,6 +49,12 @@ def test_results_come_in_order_and_futures_are_those_of_the_standard_library(two
         time.sleep(0.05)  # poll
     progress = two.progress()
     assert (progress.done, progress.workers) == (progress.total, 2)
+
+
+def test_a_call_does_not_see_what_others_changed_in_its_function(two):
+    assert list(two.map(functools.partial(scale, [1, 1, 1, 1]), [2] * 200)) == [8] * 200
+    draw = random.Random(1).random
+    assert {two.submit(draw).result(PATIENCE) for _ in range(9)} == {random.Random(1).random()}
 
 
 def test_exceptions_keep_their_class_and_tell_where_they_were_raised(two):
@@ -178,6 +186,32 @@ def test_workers_get_the_modules_files_and_variables_of_a_script(up, tmp_path):
     assert (sorted(done.stdout.splitlines()), done.stderr) == (["True you and me ! ?", "greets you"], "")
     logs = subprocess.run([program, "logs", "greeter"], capture_output=True, text=True, timeout=PATIENCE)
     assert logs.stdout.endswith("greets you\n")
+
+
+EDITING_SCRIPT = """
+import os, pathlib, sys
+import model
+from pylibcluster import Cluster
+
+def later(mark):
+    import imported_later
+    if not os.path.exists(mark):  # The next worker asks for both modules again.
+        pathlib.Path(mark).touch()
+        pathlib.Path(mark).with_name("imported_later.py").write_text("TEXT = 'edited'")
+        os._exit(3)
+    return imported_later.TEXT
+
+if __name__ == "__main__":
+    with Cluster(workers=1) as cluster:
+        pathlib.Path("model.py").write_text("def text(): return 'edited'")
+        print(cluster.submit(model.text).result(), cluster.submit(later, os.path.abspath("mark")).result())
+"""
+
+
+def test_workers_run_one_version_of_a_module_that_is_saved_meanwhile(up, tmp_path):
+    (tmp_path / "model.py").write_text("def text(): return 'imported'")
+    (tmp_path / "imported_later.py").write_text("TEXT = 'first'")
+    assert run_script(tmp_path, EDITING_SCRIPT).stdout == "imported first\n"
 
 
 def test_a_script_that_workers_cannot_import_is_told_so(up, tmp_path):
