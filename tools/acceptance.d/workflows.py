@@ -80,6 +80,24 @@ class Night:
                f"Parsl and {self.jobs} jobs of Snakemake are right after {time.monotonic() - began:.0f} s", output[-6000:])
         expect(not (self.folder / "results/broken").exists(), "the failed job's file was removed")
 
+    def check_direct_rules(self) -> None:
+        """Each Snakefile has a rule that only Snakemake itself can run correctly. It writes "right"."""
+        rule = 'rule one:\n    output: "out"\n    resources: mem_mb=500\n'
+        for name, text in {
+            "module": 'config["word"] = "wrong"\nmodule other:\n    snakefile: "other.smk"\n'
+                      '    config: {"word": "right"}\nuse rule * from other\n',
+            "variable": f'os.environ["WORD"] = "right"\n{rule}    shell: "echo $WORD > out"\n',
+            "tmpdir": f"{rule}    params: place=lambda wildcards, resources: resources.tmpdir\n"
+                      """    shell: "[ -d '{params.place}' ] && echo right > out"\n""",
+        }.items():
+            folder = self.folder / name
+            folder.mkdir()
+            (folder / "Snakefile").write_text(text)
+            (folder / "other.smk").write_text(rule + '    shell: "echo {config[word]} > out"\n')
+            self.client([self.python, "-m", "snakemake", "--executor", "libcluster", "--libcluster-direct", "--jobs", "1",
+                         "--snakefile", f"{name}/Snakefile", "--directory", name], "(100%) done")
+            expect((folder / "out").read_text() == "right\n", f"a rule with a {name} has Snakemake's result")
+
     def interrupt(self) -> None:
         def states() -> list[str]:
             return [job["state"] for job in self.user.rows("jobs") if job["name"] == "snakemake-endless"]
@@ -128,3 +146,4 @@ def run(build: pathlib.Path, cache: installation.Cache) -> None:
         night.interrupt()
         night.check_service()
         night.check_morning()
+        night.check_direct_rules()

@@ -28,6 +28,12 @@ class ExecutorSettings(ExecutorSettingsBase):
     direct: bool = field(default=False, metadata={
         "help": "Run plain shell rules without starting Snakemake in each job, which takes about a second."})
 
+    def __post_init__(self) -> None:
+        """Notes the variables that are set from now on, even to the value that they have."""
+        self.set_variables: set[bytes] = set()
+        if self.direct:
+            sys.addaudithook(lambda event, values: self.set_variables.add(values[0]) if event == "os.putenv" else None)
+
 
 class Executor(RemoteExecutor):
     def __post_init__(self) -> None:
@@ -36,6 +42,9 @@ class Executor(RemoteExecutor):
         if self.workflow.remote_execution_settings.immediate_submit:
             raise WorkflowError("the executor libcluster does not support --immediate-submit")
         self._shared = self.workflow.storage_settings.shared_fs_usage
+        # The Snakefile has been read. If it sets variables, each job must read it too.
+        self._is_direct = (self.executor_settings.direct and not self.executor_settings.set_variables
+                           and SharedFSUsage.INPUT_OUTPUT in self._shared)
         self._jobs = Jobs(self.executor_settings.settings, self.envvars(), self.logger)
 
     @property
@@ -48,8 +57,7 @@ class Executor(RemoteExecutor):
     def run_job(self, job: Any) -> None:
         from snakemake_executor_plugin_libcluster._direct import direct_command
 
-        is_direct = self.executor_settings.direct and SharedFSUsage.INPUT_OUTPUT in self._shared
-        command = direct_command(job, self.workflow) if is_direct else None
+        command = direct_command(job, self.workflow) if self._is_direct else None
         # Snakemake's own command line enters the workflow's `workdir` by itself.
         directory = os.getcwd() if command else ""
         if not command and self.workflow.storage_settings.assume_common_workdir:

@@ -4,6 +4,7 @@ from __future__ import annotations
 import shlex
 from typing import Any
 
+from snakemake.common.tbdstring import TBDString
 from snakemake.shell import shell
 
 THREAD_VARIABLES = ("OMP_NUM_THREADS", "GOTO_NUM_THREADS", "OPENBLAS_NUM_THREADS", "MKL_NUM_THREADS",
@@ -18,6 +19,9 @@ def _is_plain(job: Any, workflow: Any) -> bool:
     if job.conda_env_spec or job.container_img_url or job.env_modules or job.is_shadow or job.benchmark:
         return False
     if workflow.workflow_settings.cache is not None or job.resources.get("shell_exec") or "tmpdir" in job.rule.shellcmd:
+        return False
+    # `job.shellcmd` has the main file's names even in a module's rule, and no values that only the job knows.
+    if job.rule.module_globals is not workflow.globals or TBDString() in job.shellcmd:
         return False
     if getattr(job.rule.resources.get("tmpdir"), "raw", None) != "system_tmpdir":
         return False
