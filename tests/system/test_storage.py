@@ -1,5 +1,6 @@
 """External volumes on a real cluster, with the plug-in of csi_plugin.py, which checks the order of
 its calls. And volumes of the machine whose disk is full, missing or read-only."""
+import glob
 import json
 import os
 import re
@@ -172,6 +173,14 @@ class ExternalVolumesTest(AgentsTest):
             self.cluster("projects", "remove", "shop", check=True)
         self.await_starts(["old"] * 3)
         self.await_starts(["new"] * 2, "vol-2/db")
+
+    def test_no_task_starts_if_the_agent_does_not_see_the_plugins_mount(self) -> None:
+        self.start("plugin-a", "unshare", "--mount", "--propagation", "private", PLUGIN_PYTHON, HERE + "/csi_plugin.py",
+                   self.storage, "a", f"{self.base}/a.sock")
+        self.start_ready_agent("a")
+        self.deploy(service_text(volume_text()))
+        self.await_problem("share its mounts")
+        self.assertEqual(glob.glob(f"{self.base}/a/csi/*/mount/*"), [])
 
     def test_each_project_has_its_own_volume(self) -> None:
         self.start_machine("a")

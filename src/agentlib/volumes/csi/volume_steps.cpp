@@ -1,5 +1,6 @@
 #include "agentlib/volumes/csi/volume_steps.hpp"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -139,10 +140,12 @@ Result<void> VolumeSteps::mount(const TextMap& context) {
   auto published =
       advance(AttachStep::published, [&] { return plugin_.publish(record_, places_, context); });
   if (!published) return published;
-  struct stat info {};
-  if (::lstat(places_.target.c_str(), &info) != 0 || !S_ISDIR(info.st_mode)) {
+  // A plain directory would take the task's data to the agent's own disk.
+  struct statx info {};
+  if (::statx(AT_FDCWD, places_.target.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &info) != 0 ||
+      !S_ISDIR(info.stx_mode) || (info.stx_attributes & STATX_ATTR_MOUNT_ROOT) == 0) {
     return Error{Errc::failed,
-                 "the plug-in has left no directory at " + places_.target +
+                 "the plug-in has left no mounted directory at " + places_.target +
                      "; it must see this path as the agent does, and share its mounts"};
   }
   if (!record_.needs_node_expansion || record_.access == VolumeAccess::readers) return {};
