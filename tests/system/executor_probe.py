@@ -10,6 +10,7 @@ import uuid
 from pathlib import Path
 
 JSON = {"Content-Type": "application/json", "Accept": "application/json"}
+EXECUTOR_MEM, TASK_MEM = 32, 96
 OTHER_PATHS = ("/state", "/metrics", "/files/browse?path=/", "/api/v1")
 
 
@@ -38,6 +39,7 @@ def execute(other):
         if event["type"] == "SHUTDOWN":
             sys.exit()
         if event["type"] == "LAUNCH":
+            _ = b"x" * (TASK_MEM // 2 << 20)  # This needs the task's memory, beside the executor's own.
             seen = {"endpoint": endpoint, "framework": framework, "network": os.readlink("/proc/self/ns/net"),
                     "token": os.environ.get("MESOS_EXECUTOR_AUTHENTICATION_TOKEN", "")[::-1],  # Lists show this report.
                     "as_other": call_agent(endpoint, framework, other, subscribe).status,
@@ -54,8 +56,10 @@ def launch_two(test, connect, role, headers, **info):
     test.addCleanup(stream.close)
     test.assertEqual(stream.status, 200, stream.status == 200 or stream.read())
     headers = headers | {"Mesos-Stream-Id": stream.getheader("Mesos-Stream-Id")}
-    resources = [{"name": name, "type": "SCALAR", "scalar": {"value": value}} for name, value in (("cpus", 0.1), ("mem", 32))]
     framework, reports, unlaunched = None, {}, [("a", "b"), ("b", "a")]
+
+    def resources(mem):
+        return [{"name": name, "type": "SCALAR", "scalar": {"value": value}} for name, value in (("cpus", 0.1), ("mem", mem))]
 
     def call(kind, **content):
         with post(connect(), "/api/v1/scheduler", {"type": kind, "framework_id": framework, **content}, headers) as response:
@@ -67,8 +71,8 @@ def launch_two(test, connect, role, headers, **info):
             test.addCleanup(call, "TEARDOWN")
         elif event["type"] == "OFFERS" and unlaunched:
             offer = event["offers"]["offers"][0]
-            tasks = [{"name": own, "task_id": {"value": f"in-{own}"}, "agent_id": offer["agent_id"], "resources": resources,
-                      "executor": {"executor_id": {"value": own}, "resources": resources, "command": {
+            tasks = [{"name": own, "task_id": {"value": f"in-{own}"}, "agent_id": offer["agent_id"], "resources": resources(TASK_MEM),
+                      "executor": {"executor_id": {"value": own}, "resources": resources(EXECUTOR_MEM), "command": {
                           "shell": False, "value": "/usr/bin/python3",
                           "arguments": ["/usr/bin/python3", "-c", Path(__file__).read_text(), other]}}} for own, other in unlaunched]
             unlaunched = []

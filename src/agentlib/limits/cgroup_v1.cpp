@@ -158,8 +158,11 @@ class CgroupsV1 final : public Cgroups {
       write_control(directory, "memory.soft_limit_in_bytes", std::to_string(soft));
     if (limits.mem_limit <= Scalar()) return {};
     const std::string bytes = std::to_string(mebibytes_to_bytes(limits.mem_limit));
+    // If the kernel accounts for swap, it is part of the limit; otherwise the file is missing. It
+    // may never be below the other limit, so it comes first when they rise, and last when they
+    // fall.
+    write_control(directory, "memory.memsw.limit_in_bytes", bytes);
     if (auto set = put(directory, "memory.limit_in_bytes", bytes); !set) return set;
-    // If the kernel accounts for swap, it is part of the limit; otherwise the file is missing.
     write_control(directory, "memory.memsw.limit_in_bytes", bytes);
     return {};
   }

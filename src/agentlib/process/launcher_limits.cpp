@@ -71,7 +71,8 @@ void ProcessLauncher::change_limits(const TaskKey& key, const TaskSpec& spec,
   const std::string name = cgroup_name(key);
   TaskLimits limits = limits_of(spec);
   const auto has_groups = [&] {
-    return options_.cgroups->at(name, limits.task_class).directories == cgroup.directories;
+    // With cgroup v1 a task joins only some hierarchies, but always that of the memory.
+    return options_.cgroups->at(name, limits.task_class).oom_file == cgroup.oom_file;
   };
   // An earlier version has started it among the other tasks, and it cannot move with its memory.
   if (limits.is_best_effort() && !has_groups()) limits.task_class = TaskClass::batch;
@@ -119,6 +120,9 @@ void ProcessLauncher::limit_running(const TaskKey& key, const Bytes& encoded,
   Run& run = found->second;
   const bool has_disk_limit = disk_limit_of(*spec) != 0;
   spec->resources += for_tasks;
+  TaskSettings& settings = spec->settings;
+  if (settings.mem_max > 0) settings.mem_max += for_tasks.mem().to_double();
+  if (settings.cpus_max > 0) settings.cpus_max += for_tasks.cpus().to_double();
   change_limits(key, *spec, run.cgroup);
   if (!has_disk_limit) return;
   run.disk_bytes_max = disk_limit_of(*spec);
