@@ -143,6 +143,7 @@ struct MasterStatus {
   now @23 :Int64;
   failure @24 :Text;
   isDiskFull @25 :Bool;
+  secretsKeys @26 :List(Text);
 }
 
 struct ApiListener {

@@ -151,10 +151,11 @@ struct MasterStatus {
   WallTime now{};                               // Its clock. None: this version does not say.
   std::string failure{};                        // Why its replica has stopped.
   bool is_disk_full = false;                    // That failure ends when its disk has room.
+  std::vector<std::string> secrets_keys{};      // The names of those that it has, the newest first.
   CLUSTER_FIELDS(self, cluster, term, leader, log_end, applied, digest, agents, frameworks, tasks,
                  jobs, members, version, process, http, missing_keys, format, is_https, apis,
                  knows_await_reader, has_receipts, missing_features, needed_features, now, failure,
-                 is_disk_full)
+                 is_disk_full, secrets_keys)
   friend bool operator==(const MasterStatus&, const MasterStatus&) = default;
 };
 struct MetricsAnswer {
