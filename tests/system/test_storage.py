@@ -277,6 +277,19 @@ class ExternalVolumesTest(AgentsTest):
         until(lambda: self.calls("a")[-3:] == RELEASE, 30, "the lost agent has released the volume")
         self.assertEqual(self.stored()["vol-1"]["nodes"], ["b"])
 
+    def test_a_successor_waits_while_the_plugin_does_not_find_the_lost_machine(self) -> None:
+        lost = self.start_machine("a")
+        self.deploy(service_text(volume_text()), "--wait")
+        self.kill("a")
+        kill_all(processes_of(self.base + "/a"))
+        self.break_call("ControllerUnpublishVolume", "NOT_FOUND")
+        self.cluster("agents", "gone", lost, check=True)
+        self.start_machine("b", "--strict")
+        self.await_problem("ControllerUnpublishVolume: NOT_FOUND")
+        self.assertEqual(set(self.calls("b")), {"ControllerUnpublishVolume NOT_FOUND"})
+        self.repair_call("ControllerUnpublishVolume")
+        self.await_starts(["1", "1"])
+
     def test_an_instance_moves_without_a_copy_and_leaves_nothing_to_remove(self) -> None:
         first = self.start_machine("a")
         self.deploy(service_text(volume_text()), "--wait")

@@ -78,9 +78,8 @@ Result<void> VolumeSteps::fence_last_node(const AttachOrder& order) {
   const bool is_elsewhere = can_.attaches && !order.last_node.empty() &&
                             order.last_node != can_.node.id && record_.step <= AttachStep::attached;
   if (!is_elsewhere || !order.may_fence()) return {};
-  auto detached = plugin_.detach(record_, order.last_node);
-  return !detached && detached.error().code == Errc::not_found ? Result<void>()
-                                                               : std::move(detached);
+  // NOT_FOUND is a failure too: by CSI's table of errors, the volume may then still be attached.
+  return plugin_.detach(record_, order.last_node);
 }
 
 // The name is always the same, so a call whose response was lost creates no second volume.
