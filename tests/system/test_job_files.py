@@ -4,6 +4,7 @@ import json
 import os
 import re
 import shutil
+import subprocess
 import unittest
 from pathlib import Path
 
@@ -144,6 +145,27 @@ shell = "echo $CLUSTER_RESULT_ONE; awk 1 inputs/one/total inputs/one/*/total $CL
         os.chmod(private, 0o600)
         self.refused("may not read", "run", "--user", "nobody", "--download", private, "--", "true")
         self.assertEqual(self.ok("run", "--user", "4711", "--download", private, "--", "cat", "private"), "mine")
+
+    @needs_root
+    def test_volumes_and_their_snapshots_are_closed_to_other_users(self) -> None:
+        def readable() -> list[Path]:
+            files = list(volumes.glob("orders*/f"))
+            self.assertEqual(len(files), 2)
+            return [file for file in files
+                    if subprocess.run(["cat", file], user=4711, group=4711, capture_output=True).returncode == 0]
+
+        use = ("run", "--user", "4712", "--volume", "orders:data", "--", "sh", "-c")
+        self.ok(*use, "umask 022; echo salaries > data/f")
+        self.ok("volumes", "snapshot", "orders", "monday")
+        [volumes] = Path(self.cluster.directory).glob("agent-*/volumes")
+        self.assertEqual(readable(), [])
+
+        self.cluster.kill("agent-1")
+        volumes.chmod(0o755)  # Release 1.1 has left it so.
+        self.assertNotEqual(readable(), [])
+        self.cluster.start("agent-1")
+        until(lambda: not readable(), 20, "the agent has closed its volumes")
+        self.assertEqual(self.ok(*use, "cat data/f"), "salaries")
 
     @needs_root
     def test_a_root_task_can_open_its_sandbox_before_it_changes_its_user(self):

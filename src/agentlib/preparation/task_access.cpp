@@ -1,5 +1,6 @@
 #include "agentlib/preparation/task_access.hpp"
 
+#include <linux/limits.h>
 #include <linux/posix_acl.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
@@ -7,12 +8,16 @@
 
 #include <cerrno>
 #include <cstdint>
+#include <filesystem>
 #include <set>
+#include <utility>
 
 #include "base/files/owned_file.hpp"
 
 namespace cluster::agentlib {
 namespace {
+
+constexpr const char* access_acl = "system.posix_acl_access";
 
 // Returns an access control list as <linux/posix_acl_xattr.h> describes it.
 std::string search_acl_for(const std::set<std::uint32_t>& users) {
@@ -27,6 +32,18 @@ std::string search_acl_for(const std::set<std::uint32_t>& users) {
   add(ACL_MASK, ACL_EXECUTE);
   add(ACL_OTHER, 0);
   return acl;
+}
+
+std::set<std::uint32_t> admitted_users(const std::string& directory) {
+  std::string acl(XATTR_SIZE_MAX, '\0');
+  const ssize_t size = ::getxattr(directory.c_str(), access_acl, acl.data(), acl.size());
+  std::set<std::uint32_t> users;
+  for (std::size_t at = 4; std::cmp_less(at, size); at += 8) {
+    std::uint64_t entry = 0;
+    for (std::size_t i = 0; i < 8; ++i) entry |= std::uint64_t(acl[at + i] & 0xff) << (8 * i);
+    if ((entry & 0xffff) == ACL_USER) users.insert(static_cast<std::uint32_t>(entry >> 32));
+  }
+  return users;
 }
 
 }  // namespace
@@ -48,8 +65,7 @@ Result<void> admit_task_users(const std::string& directory,
   }
   if (users.empty()) return {};
   const std::string acl = search_acl_for(users);
-  if (::setxattr(directory.c_str(), "system.posix_acl_access", acl.data(), acl.size(), 0) == 0)
-    return {};
+  if (::setxattr(directory.c_str(), access_acl, acl.data(), acl.size(), 0) == 0) return {};
   // On a file system without such lists, a group is the closest match.
   const bool is_open = errno == EOPNOTSUPP &&
                        ::chown(directory.c_str(), ::geteuid(), *groups.begin()) == 0 &&
@@ -57,6 +73,33 @@ Result<void> admit_task_users(const std::string& directory,
                        (orders.size() > 1 || ::chmod(orders.front()->sandbox.c_str(), 0700) == 0);
   return is_open ? Result<void>()
                  : system_error("open " + directory + " to the task's user", errno);
+}
+
+Result<void> close_volumes_directory(const std::string& directory) {
+  if (::mkdir(directory.c_str(), 0700) == 0) return {};
+  struct stat info {};
+  if (errno != EEXIST || ::stat(directory.c_str(), &info) != 0)
+    return system_error("create " + directory, errno);
+  // `admit_volume_users` shows as the group's permission to search.
+  const bool is_closed = (info.st_mode & 0077) == 0 ||
+                         ((info.st_mode & 0067) == 0 && !admitted_users(directory).empty());
+  return is_closed ? Result<void>() : close_task_directory(directory);
+}
+
+Result<void> admit_volume_users(const std::string& directory, const LaunchOrder* order) {
+  if (::geteuid() != 0) return {};
+  std::set<std::uint32_t> users = admitted_users(directory);
+  if (order != nullptr && order->container) users.insert(order->container->user);
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(directory, error), last; !error && at != last;
+       at.increment(error)) {
+    if (struct stat info{}; ::stat(at->path().c_str(), &info) == 0) users.insert(info.st_uid);
+  }
+  users.erase(0);
+  if (users.empty()) return {};
+  const std::string acl = search_acl_for(users);
+  if (::setxattr(directory.c_str(), access_acl, acl.data(), acl.size(), 0) == 0) return {};
+  return system_error("open " + directory + " to the task's user", errno);
 }
 
 }  // namespace cluster::agentlib

@@ -128,12 +128,15 @@ bool has_master_inputs(const TaskSettings& settings) {
 
 TaskFiles::TaskFiles(TaskFilesOptions options, Logger logger)
     : options_(std::move(options)),
-      images_(options_.modules.images
-                  ? options_.modules.images->open_cache(options_.images, std::move(logger))
-                  : nullptr),
+      images_(options_.modules.images ? options_.modules.images->open_cache(options_.images, logger)
+                                      : nullptr),
       downloads_(options_.downloads) {
   std::error_code ignored;
   std::filesystem::create_directories(options_.volumes.directory, ignored);
+  auto closed = close_volumes_directory(options_.volumes.directory);
+  if (closed && !options_.volumes.has_mounts)
+    closed = admit_volume_users(options_.volumes.directory, nullptr);
+  if (!closed) logger.error("tasks cannot write to volumes", "why", closed.error().context);
   // The worker deletes them, because that may take long. They are listed before any task creates
   // new ones.
   cleaner_ = start_worker(
@@ -346,7 +349,10 @@ Result<void> TaskFiles::prepare_program(const Program& program, const Images& im
                                      .modules = options_.modules});
   if (!added || !order.container) return added;
   for (const std::string& path : program.view.hidden) order.container->masked.push_back(path);
-  return give_volumes(*volumes, *order.container);
+  auto given = give_volumes(*volumes, *order.container);
+  const bool follows_links = !root && !options_.volumes.has_mounts && !volumes->managed.empty();
+  if (!given || !follows_links || order.container->user == ::geteuid()) return given;
+  return admit_volume_users(options_.volumes.directory, &order);
 }
 
 Result<void> TaskFiles::await_volumes(const TaskSettings& settings, const PrepareCall& call) const {

@@ -17,6 +17,7 @@
 #include "agentlib/files/layered_files.hpp"
 #include "agentlib/identity/identity_mount.hpp"
 #include "agentlib/preparation/host_mounts.hpp"
+#include "agentlib/preparation/task_access.hpp"
 #include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/storage/external_storage.hpp"
 #include "agentlib/storage/identity_files.hpp"
@@ -245,6 +246,9 @@ class VolumePreparation {
     std::string problem = volume.read_only ? "" : why_volume_is_read_only(options_.directory, name);
     // The agent's other tasks can run, so this is no failure of its disk.
     if (!problem.empty()) return Error{Errc::permission, std::move(problem)};
+    // A disk may have been mounted there since the agent has started.
+    if (auto closed = close_volumes_directory(options_.directory); !closed && !volume.read_only)
+      return closed.error();
     const auto claim = claim_of_task(task_, name);
     if (!claim) return claim.error();
     if (auto claimed = claim_local_volume(options_.directory, name, *claim); !claimed)

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "agentlib/monitor/persistent_volumes.hpp"
+#include "agentlib/preparation/task_access.hpp"
 #include "agentlib/storage/backoff.hpp"
 #include "agentlib/storage/identity_files.hpp"
 #include "agentlib/storage/volume_inventory.hpp"
@@ -54,6 +55,9 @@ ExternalVolumes::ExternalVolumes(std::string agent_directory,
                       .is_damaged = !record,
                       .problem = record ? "" : damaged_record(directory_of(name)).context};
   }
+  if (is_unused()) return;
+  if (const auto closed = close_volumes_directory(csi_directory(agent_directory_)); !closed)
+    logger_.error("tasks cannot use external volumes", "why", closed.error().context);
 }
 
 std::unique_ptr<Launcher> ExternalVolumes::wrap(runtime::Host& host,
@@ -353,6 +357,8 @@ Result<ExternalVolumes::Turn> ExternalVolumes::take_known(const std::string& nam
 
 Result<void> ExternalVolumes::save(const std::string& name, Volume& volume,
                                    const VolumeRecord& record) {
+  if (auto closed = close_volumes_directory(csi_directory(agent_directory_)); !closed)
+    return closed;
   const std::string directory = directory_of(name);
   std::error_code error;
   std::filesystem::create_directories(directory, error);
