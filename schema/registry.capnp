@@ -239,6 +239,7 @@ struct JobRecord {
   isHeld @13 :Bool;               # Since format 12.
   isStopped @14 :Bool;            # Since format 12.
   isSkipped @15 :Bool;            # Since format 12.
+  hasSafeDefaults @16 :Bool;      # Since format 13.
 
   struct Failure {
     task @0 :Text;

@@ -25,8 +25,9 @@ struct TaskNetworkOptions {
   // Only without root: agents of one user and machine that name the same directory connect their
   // tasks directly. Empty: a directory inside the agent's own.
   std::string router_directory{};
-  // If true, a forward chain with the policy `drop` also applies to published and mapped ports, and
-  // the operator opens each one. Traffic between tasks is accepted in either case.
+  // Chooses where the operator opens published ports in a firewall with the policy `drop`. False:
+  // in the input chain, and a proxy carries them. True: in the forward chain, and instances see the
+  // addresses of their clients. Traffic between tasks is accepted in either case.
   bool respects_firewall = false;
 };
 

@@ -264,6 +264,8 @@ struct JobRecord {
   bool is_stopped = false;
   // Its `after_jobs` were not met. Its state is `failed`, which all clients know. Since format 12.
   bool is_skipped = false;
+  // It was submitted with format 13 or later. Earlier jobs keep the behaviour that they began with.
+  bool has_safe_defaults = false;
 
   friend bool operator==(const JobRecord&, const JobRecord&) = default;
 };

@@ -210,6 +210,7 @@ Digest row_of(const JobRecord& job) {
   hash.add(job.submitted_at).add(job.ended_at).add(job.revision);
   if (job.is_stopped || job.is_skipped) hash.add(job.is_stopped).add(job.is_skipped);
   for (const JobId& other : job.waits_for) hash.add(other);
+  if (job.has_safe_defaults) hash.add(std::string_view("safe defaults"));
   if (job.is_held) hash.add(std::string_view("held"));
   if (job.retried_at != WallTime{}) hash.add(job.retried_at);
   if (job.attempt_base > 0) hash.add(std::uint64_t{job.attempt_base});

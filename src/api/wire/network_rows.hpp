@@ -36,9 +36,11 @@ struct NetworkTask {
   std::string host{};
   std::vector<HostPort> host_ports{};
   bool has_random_ports = false;
+  // Behind a rootless router: of its mapped ports, only `host_ports` admit machines without agents.
+  bool has_private_ports = false;
   CLUSTER_FIELDS(address, project, name, segments, allow_from, is_internal | named("internal"),
                  published_tcp, published_udp, role | added_later, admits_only_role, host,
-                 host_ports, has_random_ports)
+                 host_ports, has_random_ports, has_private_ports)
   friend bool operator==(const NetworkTask&, const NetworkTask&) = default;
 };
 

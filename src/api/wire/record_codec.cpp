@@ -204,6 +204,7 @@ void write_job(registry::JobRecord::Builder out, const JobRecord& value, std::si
   out.setEndedAt(to_wire(value.ended_at));
   out.setIsStopped(value.is_stopped);
   out.setIsSkipped(value.is_skipped);
+  out.setHasSafeDefaults(value.has_safe_defaults);
   out.setRevision(value.revision);
   if (!value.stages.empty()) {
     auto records = out.initStages(list_size(value.stages));
@@ -244,6 +245,7 @@ JobRecord read(Decoding& decoding, registry::JobRecord::Reader in) {
   record.ended_revision = in.getEndedRevision();
   record.is_stopped = in.getIsStopped();
   record.is_skipped = in.getIsSkipped();
+  record.has_safe_defaults = in.getHasSafeDefaults();
   for (auto job : in.getWaitsFor()) {
     record.waits_for.push_back(read_id<JobId>(decoding, job, "job"));
   }

@@ -303,6 +303,7 @@ void RegistryApply::add_job(JobSpec spec, WallTime at, bool is_wanted) {
   const JobId id = spec.id;
   const JobTask task{.retired_at = is_wanted ? WallTime{} : at};
   JobRecord job{.spec = std::move(spec), .submitted_at = at, .revision = at_.value()};
+  job.has_safe_defaults = state_.format() >= registry::format_of_safe_defaults;
   for (const StageSpec& stage : job.spec.stages) job.tasks.emplace_back(stage.instances, task);
   if (has_format_9() && job.spec.kind == JobKind::batch) job.stages.resize(job.tasks.size());
   job.message = problem_of_dependencies(job.spec, job.waits_for);
