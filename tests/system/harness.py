@@ -237,7 +237,7 @@ class Cluster:
 
     def remove(self):
         try:
-            self("down", "--timeout", "10s", timeout=60)
+            self("down", "--yes", "--timeout", "10s", timeout=60)
         except subprocess.TimeoutExpired:
             pass
         kill_all(processes_of(self.directory))

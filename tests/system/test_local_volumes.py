@@ -8,7 +8,7 @@ import shutil
 import subprocess
 import unittest
 
-from harness import Cluster, Terminal, program, until
+from harness import Cluster, Terminal, processes_of, program, until
 
 DATABASE = """name = "db"
 kind = "service"
@@ -35,14 +35,14 @@ class LocalVolumesTest(unittest.TestCase):
 
     def test_copies_and_restored_directories_have_their_own_data(self):
         original, copy = self.cluster.directory, self.cluster.base + "/copy"
-        self.addCleanup(program, "down", "--dir", copy)
+        self.addCleanup(program, "down", "--yes", "--dir", copy)
         tasks = [task["id"] for task in self.cluster.running("db.1")]
         for option in ("-a", "-al"):
             subprocess.run(["cp", option, original, copy], check=True)
             program("up", "--dir", copy, check=True)
             self.assertEqual(inside(copy, "cat data/file; echo more >>data/file"), "precious\n")
             until(lambda: program("doctor", "--dir", copy).returncode == 0, 20, "the copy is healthy")
-            program("down", "--dir", copy, check=True)
+            program("down", "--yes", "--dir", copy, check=True)
             self.assertEqual(inside(original, "cat data/file"), "precious\n")
             self.assertEqual([task["id"] for task in self.cluster.running("db.1")], tasks)
 
@@ -83,9 +83,32 @@ class LocalVolumesTest(unittest.TestCase):
             screen += os.read(keyboard, 4096)
         self.assertEqual(inside(self.cluster.directory, "cat data/file"), "precious\n")
 
-        self.assertRegex(self.cluster("down", input="", check=True).stdout,
+        self.assertRegex(self.cluster("down", "--yes", check=True).stdout,
                          r"deleted \S+ with 1 volume:\s+db\.0\.data on agent-1")
         self.assertFalse(os.path.exists(self.cluster.directory))
+
+    def test_down_without_a_terminal_stops_the_cluster_and_keeps_its_volumes(self) -> None:
+        self.assertRegex(self.cluster("down", input="y\n", check=True).stdout,
+                         r"is kept with 1 volume:\s+db\.0\.data on agent-1")
+        self.assertEqual(processes_of(self.cluster.directory), [])
+        self.cluster.up()
+        self.assertEqual(inside(self.cluster.directory, "cat data/file"), "precious\n")
+
+
+class LocalSecretsTest(unittest.TestCase):
+    def test_down_deletes_secrets_only_with_consent(self) -> None:
+        cluster = Cluster("--masters", "3", "--agents", "0")
+        self.addCleanup(cluster.remove)
+        cluster("secrets", "set", "password", input="precious", check=True)
+        for _ in ("running", "stopped"):
+            self.assertRegex(cluster("down", check=True).stdout, r"is kept with 1 secret:\s+password")
+        cluster.up()
+        self.assertEqual([one["name"] for one in cluster.json("secrets")], ["password"])
+        for answer, is_kept in (("\n", True), ("y\n", False)):
+            terminal = Terminal("down", "--dir", cluster.directory)
+            terminal.read_until(r"password\s+Delete this data")
+            terminal.type(answer)
+            self.assertEqual((terminal.wait(), os.path.exists(cluster.directory)), (0, is_kept))
 
 
 if __name__ == "__main__":

@@ -36,7 +36,7 @@ class TutorialTest(unittest.TestCase):
     def tearDown(self):
         try:
             for record in list(Path(self.base).rglob("cluster.json")):
-                program("down", "--dir", str(record.parent))
+                program("down", "--yes", "--dir", str(record.parent))
         finally:
             kill_all(processes_of(self.base))
 

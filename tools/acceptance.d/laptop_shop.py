@@ -49,7 +49,7 @@ def use(laptop: Laptop) -> None:
     customer.join()
     customer.expect_own_orders()
 
-    laptop.type("cluster down")
+    laptop.type("cluster down --yes")
     if left := [path for path in laptop.home.rglob("*") if path.lstat().st_uid != laptop.user.uid]:
         raise local_mesos.Failure(f"`cluster down` has left files that the user cannot delete: {left[:5]}")
 

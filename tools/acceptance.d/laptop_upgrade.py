@@ -68,7 +68,7 @@ def upgrade(laptop: Laptop, release: str, build: str) -> None:
         add_file(laptop, rows)
     for service in FILE_KEEPERS:
         laptop.type(f"cluster exec shop~{service}.2 -- id")  # The upgrade has made exactly one new version.
-    laptop.type("cluster down")
+    laptop.type("cluster down --yes")
 
 
 def run(build: pathlib.Path, cache: installation.Cache) -> None:

@@ -173,7 +173,7 @@ class Cluster(Servers):
     def remove(self, has_failed: bool) -> None:
         if has_failed:
             show_logs(self.directory)
-        subprocess.run([self.program, "down"], env=self.environment, check=False, stdin=subprocess.DEVNULL,
+        subprocess.run([self.program, "down", "--yes"], env=self.environment, check=False, stdin=subprocess.DEVNULL,
                        stdout=subprocess.DEVNULL)
         kill_all_below(self.directory)
         shutil.rmtree(self.directory, ignore_errors=True)

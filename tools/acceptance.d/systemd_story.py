@@ -137,7 +137,7 @@ class Story:
         count = "ls -d /sys/fs/cgroup/cluster.slice/*.scope | wc -l"
         expect("it has a scope too", self.guest.run(count), "2")
         self.guest.run(r"systemctl show --property=Before 'a\x2db' | grep cluster-tasks")
-        self.guest.run("cluster down --dir /srv/local")
+        self.guest.run("cluster down --yes --dir /srv/local")
         self.guest.wait_for(f"[ $({count}) = 1 ]")
 
     def cluster_of_a_user(self) -> None:
@@ -148,7 +148,7 @@ class Story:
         self.as_user(f"cluster run {HOG} 2>&1 | grep 'more memory than its limit'")
         label = self.as_user("cluster run --image oci:/srv/image:demo -- cat /proc/self/attr/current 2>/dev/null")
         expect("limits hold after a logout, and images run under AppArmor", label, "cluster-supervisor (unconfined)")
-        self.as_user("cluster down")
+        self.as_user("cluster down --yes")
         self.guest.wait_for("! pgrep -a -u alice")
 
 

@@ -1,4 +1,5 @@
-// `cluster down`: stops the cluster that `up` started and removes its files.
+// `cluster down`: stops the cluster that `up` started and removes its files. Volumes and secrets
+// are deleted only with the user's consent.
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -10,6 +11,7 @@
 #include "cli.hpp"
 #include "local_cluster.hpp"
 #include "ordered_shutdown.hpp"
+#include "rescue/stopped_daemons.hpp"
 #include "stop_cluster.hpp"
 #include "text.hpp"
 
@@ -23,19 +25,27 @@ struct DownOptions {
   Duration timeout = std::chrono::seconds(20);
 };
 
-std::string list_volumes(const LocalCluster& cluster, const std::vector<std::string>& volumes) {
-  std::string text = cluster.directory + " with " + count_of(volumes.size(), "volume") + ":\n";
-  for (const std::string& volume : volumes) text += "  " + for_terminal(volume) + "\n";
+// Returns, for example, "1 volume:" and a line for each. Empty: there are none.
+std::string list_items(const std::vector<std::string>& names, const char* noun) {
+  std::string text = names.empty() ? "" : count_of(names.size(), noun) + ":\n";
+  for (const std::string& name : names) text += "  " + for_terminal(name) + "\n";
   return text;
 }
 
-// Asks only if the input is a terminal, and only if there are volumes.
-bool may_delete_volumes(const LocalCluster& cluster) {
-  if (::isatty(STDIN_FILENO) == 0) return true;
-  const std::vector<std::string> volumes = volumes_on_disk(cluster);
-  if (volumes.empty()) return true;
+// Lists what the user could not get back. Empty: the stopped cluster has nothing like that.
+std::string list_user_data(const LocalCluster& cluster) {
+  const std::string volumes = list_items(volumes_on_disk(cluster), "volume");
+  if (cluster.is_over) return volumes;  // An earlier `down` has begun to delete the masters' state.
+  const auto names = secrets_on_disk(cluster);
+  const std::string secrets = names ? list_items(*names, "secret")
+                                    : "a state that may have secrets, but cannot be read:\n  " +
+                                          names.error().context + "\n";
+  return volumes + (volumes.empty() || secrets.empty() ? "" : "and ") + secrets;
+}
+
+bool confirms_deletion(const LocalCluster& cluster, const std::string& data) {
   const std::string question =
-      "this deletes " + list_volumes(cluster, volumes) + "Delete this data? [y/N] ";
+      "this deletes " + cluster.directory + " with " + data + "Delete this data? [y/N] ";
   // Both outputs may be redirected, so the question goes where the answer comes from.
   if (::write(STDIN_FILENO, question.data(), question.size()) < 0)
     std::fputs(question.c_str(), stderr);
@@ -59,10 +69,16 @@ int cmd_down(const DownOptions& options) {
   if (!loaded) return fail(loaded.error());
   if (!*loaded) return 0;
   LocalCluster cluster = **std::move(loaded);
-  const bool removes = !options.keep && (cluster.is_over || !cluster.keep);
-  if (removes && !options.yes && !may_delete_volumes(cluster)) {
-    complain("nothing was stopped or deleted; `cluster down --keep` keeps the data");
-    return 1;
+  bool removes = !options.keep && (cluster.is_over || !cluster.keep);
+  const bool can_ask = ::isatty(STDIN_FILENO) != 0;
+  bool is_confirmed = options.yes;
+  if (removes && !is_confirmed && can_ask) {
+    const std::string volumes = list_items(volumes_on_disk(cluster), "volume");
+    is_confirmed = !volumes.empty() && confirms_deletion(cluster, volumes);
+    if (!volumes.empty() && !is_confirmed) {
+      complain("nothing was stopped or deleted; `cluster down --keep` keeps the data");
+      return 1;
+    }
   }
   find_processes(cluster);
 
@@ -78,11 +94,18 @@ int cmd_down(const DownOptions& options) {
   if (stopped.swept > 0) {
     std::printf("; killed %s that no agent had ended", count_of(stopped.swept, "task").c_str());
   }
-  if (removes) {
+  // Only now can no task add a volume, and the masters' state can be read.
+  const std::string data = removes && !is_confirmed ? list_user_data(cluster) : "";
+  if (!data.empty()) {
     std::printf("\n");
-    const std::vector<std::string> volumes = volumes_on_disk(cluster);
+    std::fflush(stdout);
+    removes = can_ask && confirms_deletion(cluster, data);
+  }
+  if (removes) {
+    if (data.empty()) std::printf("\n");
+    const std::string volumes = list_items(volumes_on_disk(cluster), "volume");
     if (auto emptied = empty_local_cluster(cluster); !emptied) return fail(emptied.error());
-    if (!volumes.empty()) std::printf("deleted %s", list_volumes(cluster, volumes).c_str());
+    if (!volumes.empty()) std::printf("deleted %s with %s", directory.c_str(), volumes.c_str());
     std::error_code failure;
     std::filesystem::remove_all(directory, failure);
     if (!failure) return 0;
@@ -92,7 +115,12 @@ int cmd_down(const DownOptions& options) {
   for (auto* daemons : {&cluster.masters, &cluster.agents}) {
     for (LocalDaemon& daemon : *daemons) daemon.process = {};
   }
-  std::printf("; %s is kept\n", directory.c_str());
+  if (data.empty()) {
+    std::printf("; %s is kept\n", directory.c_str());
+  } else {
+    std::printf("%s is kept with %s`cluster down --yes` deletes it\n", directory.c_str(),
+                data.c_str());
+  }
   if (cluster.is_over)
     complain("an earlier `cluster down` has deleted a part of it, so it cannot start again");
   auto saved = save_local_cluster(cluster);
@@ -108,7 +136,7 @@ void add_down(CliCommand program) {
   command.option("--dir", options->directory,
                  "The directory given to `up`; default: CLUSTER_DIR, else ~/.local/state/cluster");
   command.flag("--keep", options->keep, "Leave the directory for the next `up`");
-  command.flag("--yes", options->yes, "Delete volumes without asking on a terminal");
+  command.flag("--yes", options->yes, "Delete the directory even if it has volumes or secrets");
   command.duration("--timeout", options->timeout,
                    "How long a process may take to stop before it is killed");
   command.footer(
@@ -117,8 +145,9 @@ void add_down(CliCommand program) {
       "  cluster down --dir /tmp/c --keep\n\n"
       "Tasks stop first (SIGTERM, grace period, SIGKILL), then agents, then masters.\n"
       "Services stop before those on which they depend.\n"
-      "Without --keep, here or at `up`, the directory is deleted with all volumes.\n"
-      "If there are any and the input is a terminal, it asks first.");
+      "Without --keep, here or at `up`, the directory is deleted. If it has volumes or\n"
+      "secrets, that needs --yes or an answer at a terminal; otherwise it is kept for the next "
+      "`up`.");
 }
 
 }  // namespace cluster::app

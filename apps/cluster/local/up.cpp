@@ -147,7 +147,7 @@ Result<std::optional<LocalCluster>> known_cluster(const std::string& directory) 
   if (const auto volumes = volumes_on_disk(cluster); !volumes.empty()) {
     return Error{Errc::already_exists,
                  fmt::format("an interrupted `cluster down` has left {} in {}; save what you need, "
-                             "then run `cluster down` again",
+                             "then run `cluster down --yes`",
                              count_of(volumes.size(), "volume"), directory)};
   }
   find_processes(cluster);
@@ -201,7 +201,7 @@ void say_what_is_ignored(const LocalCluster& cluster, const UpOptions& options) 
   for (const auto& name : differing) names += (names.empty() ? "" : ", ") + name;
   complain(
       fmt::format("there is a cluster in {} already, of {}; {} cannot change it and {} ignored. "
-                  "For another cluster: --dir DIRECTORY, or `cluster down` first{}",
+                  "For another cluster: --dir DIRECTORY, or `cluster down --yes` first{}",
                   cluster.directory, parts_of(cluster), names, differing.size() == 1 ? "is" : "are",
                   cluster.keep ? " and remove the directory" : ""));
 }
@@ -387,7 +387,7 @@ void add_up(CliCommand program) {
       "  cluster up                       # three masters, one agent with the whole machine\n"
       "  cluster up --agents 3            # to try drains and failures of agents\n"
       "  cluster run -- echo hello        # finds the cluster by itself\n"
-      "  cluster down                     # stops it and removes everything\n"
+      "  cluster down                     # stops it; deletes volumes only if you agree\n"
       "  cluster up --masters 1 --agents 2 --dir /tmp/c --keep\n\n"
       "With the directory of a kept cluster, `up` continues that cluster. If some processes of a\n"
       "running cluster have died, `up` restarts them. Their logs are in DIR/log, certificates in\n"

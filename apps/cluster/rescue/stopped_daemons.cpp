@@ -1,6 +1,7 @@
 #include "stopped_daemons.hpp"
 
 #include <filesystem>
+#include <optional>
 
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/network/proxy/haproxy.hpp"
@@ -9,6 +10,7 @@
 #include "agentlib/process/run_files.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "api/pki/holder/folder.hpp"
+#include "replay.hpp"
 #include "replog/recovery/inspection.hpp"
 #include "replog/recovery/moved_members.hpp"
 
@@ -81,6 +83,23 @@ void remove_service_routes(const std::string& agent_directory) {
 
 void stop_ingress_proxy(const std::string& ingress_directory) {
   proxy::Haproxy(ingress_directory).stop();
+}
+
+Result<std::vector<std::string>> secrets_on_disk(const LocalCluster& cluster) {
+  std::optional<Replay> longest;
+  std::optional<Error> problem;
+  for (const LocalDaemon& master : cluster.masters) {
+    auto replay = Replay::open(cluster.directory_of(master));
+    if (!replay && replay.error().code != Errc::not_found) problem = replay.error();
+    if (replay && (!longest || longest->end() < replay->end())) longest.emplace(*std::move(replay));
+  }
+  if (!longest && problem) return *problem;
+  std::vector<std::string> names;
+  if (!longest || longest->end() == Position(1)) return names;
+  const auto last = longest->at(Position(longest->end().value() - 1));
+  if (!last) return last.error();
+  for (const auto& [name, secret] : last->state.cluster.secrets()) names.push_back(secret.name);
+  return names;
 }
 
 bool remove_daemon_files(const std::string& path) { return agentlib::remove_tree(path); }

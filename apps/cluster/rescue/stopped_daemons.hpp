@@ -16,6 +16,8 @@ namespace cluster::app {
 Endpoint stored_endpoint_of(const LocalCluster&, const LocalDaemon& master);
 // Writes new addresses of members to a master's directory.
 Result<void> store_endpoints(const std::string& master_directory, const std::vector<Peer>& moved);
+// Returns the names of the secrets in the longest log of the masters.
+Result<std::vector<std::string>> secrets_on_disk(const LocalCluster&);
 
 // Returns the id of the agent of an enrolled node, or "" if it has none.
 std::string stored_agent_of(const std::string& node_directory);
