@@ -360,6 +360,14 @@ class KeysTest(ClusterTest):
         with open(log + ".told", encoding="utf-8") as file:
             self.assertEqual(file.read(), "told\n")
 
+    def test_two_signals_at_once_let_the_command_clean_up(self) -> None:
+        log = self.folder() + "/log"
+        holder = self.start_holder("lock", "twice", f'trap "sleep 0.2; exit 7" TERM; echo $$ >> {log}; sleep 1000 & wait')
+        until(lambda: self.pids(log), 60, "it holds")
+        for number in (signal.SIGSTOP, signal.SIGINT, signal.SIGTERM, signal.SIGCONT):
+            holder.send_signal(number)
+        self.assertEqual(holder.wait(timeout=60 * SLOWNESS), 7)
+
     def test_a_holder_that_is_killed_leaves_nothing_running(self):
         log = self.folder() + "/log"
         holder = self.start_holder("lock", "killed", f"sleep 1000 & echo $! >> {log}; "

@@ -12,6 +12,8 @@ namespace {
 constexpr Duration agent_patience = std::chrono::minutes(2);
 // After a signal, a job that has ended may be silent for this long.
 constexpr Duration stopped_output_wait = std::chrono::seconds(3);
+// After a second signal, the masters have this long to confirm the stop.
+constexpr Duration stop_confirmation_wait = std::chrono::seconds(5);
 
 bool check_stopped(const Result<JobHandle>& stopped) {
   if (!stopped) complain("cannot stop the job: " + sentence_of(stopped.error()));
@@ -46,8 +48,10 @@ std::optional<Result<JobInfo>> RunSession::follow() {
     const bool is_hurried = signal_ != 0 && end.is_done();
     const auto deadline = Clock::now() + stopped_output_wait;
     const int signal = is_hurried ? signals_.wait(stopped_output_wait) : signals_.wait();
-    // The second signal ends this command at once. The job is being stopped nevertheless.
-    if (signal != 0 && signal_ != 0) return std::nullopt;
+    if (signal != 0 && signal_ != 0) {
+      await_stop();
+      return std::nullopt;
+    }
     if (signal != 0) on_signal(signal);
     if (must_leave() || (is_hurried && Clock::now() >= deadline)) return std::nullopt;
     if (!is_reading || !next.is_done()) continue;
@@ -90,6 +94,18 @@ void RunSession::on_signal(int signal) {
   stopping_ = with_wakeup(client_.stop_job(job_.id), signals_);
   if (input_) input_->close();
   complain("stopping the job; once more to leave at once");
+}
+
+// The second signal ends this command, but not before its request has reached the masters:
+// `timeout` signals the process and then its group, without a pause.
+void RunSession::await_stop() {
+  using Clock = std::chrono::steady_clock;
+  if (!stopping_) return;
+  const auto deadline = Clock::now() + stop_confirmation_wait;
+  while (!stopping_->is_done() && Clock::now() < deadline)
+    signals_.wait(std::chrono::ceil<Duration>(deadline - Clock::now()));
+  if (stopping_->is_done() && check_stopped(stopping_->get())) return;
+  complain("the job may still be running; `cluster kill " + job_.id + "` stops it");
 }
 
 // This command ends if the job cannot be stopped, or if it is being stopped for lack of a reader.

@@ -27,6 +27,7 @@ class RunSession {
  private:
   bool on_event(const Result<std::optional<LogEvent>>&);  // Returns true if more may follow.
   void on_signal(int signal);
+  void await_stop();
   bool must_leave();
 
   const Client& client_;

@@ -39,6 +39,8 @@ using Clock = std::chrono::steady_clock;
 // is then told to end. It has the last quarter, less the possible drift of the clocks, to do so.
 constexpr std::uint32_t doubt_permille = 250;
 constexpr std::uint32_t drift_permille = 10;
+// Signals within this time count as one: `timeout` signals the process and then its group.
+constexpr Duration signal_repeat_time = std::chrono::milliseconds(500);
 // The time that the command gets if its lease ended without a warning.
 constexpr Duration kill_grace = std::chrono::seconds(2);
 constexpr Duration release_timeout = std::chrono::seconds(5);
@@ -168,6 +170,7 @@ class Hold {
     Awaited lost(held.lost(), signals_);
     bool is_lost = false;
     auto kill_at = Clock::time_point::max();
+    Clock::time_point repeats_until;
     while (!(*child)->has_ended()) {
       if (auto loss = lost.take()) {
         is_lost = true;
@@ -193,7 +196,8 @@ class Hold {
       if (signal_ == 0) {
         (*child)->terminate();
         signal_ = signal;
-      } else {
+        repeats_until = Clock::now() + signal_repeat_time;
+      } else if (Clock::now() >= repeats_until) {
         (*child)->kill();
       }
     }
@@ -219,7 +223,7 @@ int cmd_hold(const HoldOptions& options) {
 
 // Adds the options that `lock` and `elect` share.
 void add_hold(CliCommand command, HoldOptions& options) {
-  command.option("command", options.command, "The program and its arguments, after --").required();
+  command.option("command", options.command, "The program, and all words after it").required();
   command.duration("--ttl", options.ttl,
                    "How long others wait after this process has died or lost its connection",
                    {.least = KeyLimits{}.lease_ttl_min, .most = KeyLimits{}.lease_ttl_max});
