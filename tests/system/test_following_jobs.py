@@ -52,11 +52,12 @@ class FollowingJobs(ClusterTest):
         self.assertEqual(self.cluster("wait", second).stdout, "stopped\n")
 
     def test_detach_takes_no_option_of_the_program(self):
-        for line in ("ls -d", "-d echo -n 2", "-d -i -- cat"):
-            self.assertEqual(self.cluster("run", "--name", "never", *line.split()).returncode, 2, line)
+        self.assertEqual(self.cluster("run", "--name", "never", "-d", "-i", "--", "cat").returncode, 2)
         self.assertEqual(self.cluster.json("jobs", "--name", "never"), [])
-        warning = self.cluster("run", "echo", "a", "--name", "b", "--mem", "64", check=True).stderr
-        self.assertIn("--name, --mem are taken as options of `run`", warning)
+        self.assertEqual(self.cluster("run", "ls", "-d", check=True).stdout, ".\n")
+        job = self.cluster("run", "-d", "echo", "-n", "2", check=True).stdout.strip()
+        self.cluster("wait", job, check=True)
+        self.assertEqual(self.cluster("logs", job, check=True).stdout, "2")
 
     def test_a_failed_sweep_shows_its_failed_tasks(self):
         done = self.cluster("submit", "--wait", "-", input=SWEEP)

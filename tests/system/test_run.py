@@ -25,11 +25,24 @@ class RunTest(ClusterTest):
             self.assertRegex(program(*arguments).stderr, r"\[a,b\][^\x1f]")
         self.assertIn("'[b]' is one argument too many", program("status", "[b]").stderr)
 
-    def test_an_option_after_the_program_is_not_taken_silently(self):
-        done = self.cluster("run", "echo", "a", "-e", "B=1", "c", check=True)
-        self.assertEqual(done.stdout, "a c\n")
-        self.assertIn("--env is taken as an option of `run`", done.stderr)
-        self.assertEqual(self.cluster("run", "-e", "B=1", "echo", "a", check=True).stderr, "")
+    def test_everything_after_the_program_belongs_to_it(self) -> None:
+        words = ["-n", "3", "-e", "B=1", "--help", "--json", "--wait", "--", "run", "-d", "--dir", "/none"]
+        job = self.cluster("run", "--detach", "sleep", "1000", check=True).stdout.strip()
+        self.addCleanup(self.cluster, "kill", "--wait", job)
+        until(lambda: self.cluster.running(job), 30, "the task runs")
+        for own in ("run", "run -e A=1", "run -ie A=1 -n1 --name=x", f"exec {job}", f"exec {job} -i",
+                    "lock one --ttl 10s", "lock --wait 1m one", "elect --value x one"):
+            done = self.cluster(*own.split(), "printf", "<%s>", *words)
+            self.assertEqual((done.returncode, done.stdout), (0, "".join(f"<{word}>" for word in words)),
+                             own + done.stderr)
+        self.assertIn("Usage:", program("help", "run", "echo", "a", check=True).stdout)
+
+    def test_output_that_cannot_be_written_is_a_failure(self) -> None:
+        with open("/dev/full", "wb") as full:
+            done = subprocess.run([PROGRAM, "agents", "--json", "--dir", self.cluster.directory], stdout=full,
+                                  stderr=subprocess.PIPE, text=True, check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("the output is not complete", done.stderr)
 
     def test_both_streams_arrive_whole_and_apart(self):
         script = "seq 1 20000; echo wrong >&2; echo $COLOUR $CLUSTER_INDEX/$CLUSTER_INSTANCES"
@@ -131,6 +144,17 @@ class RunTest(ClusterTest):
                 finally:
                     run.kill()
             until(lambda: not self.cluster.json("tasks", "--open"), 20, "no task is left")
+
+    def test_two_signals_at_once_stop_the_job(self) -> None:
+        for _ in range(8):
+            with subprocess.Popen([PROGRAM, "run", "--dir", self.cluster.directory, "sh", "-c",
+                                   "echo started; exec sleep 1000"], stdout=subprocess.PIPE, text=True) as run:
+                self.assertEqual(run.stdout.readline(), "started\n")
+                # Both are pending when it continues.
+                for number in (signal.SIGSTOP, signal.SIGINT, signal.SIGTERM, signal.SIGCONT):
+                    run.send_signal(number)
+                self.assertEqual(run.wait(timeout=30 * SLOWNESS), 130)
+        until(lambda: not self.cluster.json("tasks", "--open"), 20, "no task is left")
 
     def test_ctrl_c_ends_running_tasks(self):
         run = subprocess.Popen([PROGRAM, "run", "--dir", self.cluster.directory, "--", "sh", "-c",

@@ -20,6 +20,26 @@ bool is_bare_wait(const CommandInfo& command, bool has_argument,
   return command.arguments.size() == 1 || (rest.size() > 1 && rest[1] == "--");
 }
 
+// As in CLI11, a negative number is an argument.
+bool is_option_word(std::string_view word) {
+  return word.size() > 1 && word[0] == '-' && (word[1] < '0' || word[1] > '9');
+}
+
+// Returns the option whose value is the word after this one, or null. In "-it", several short
+// options share a word; in "-n3" and "--name=x", the value is in it.
+const OptionInfo* option_before_value(const CommandInfo& command, const std::string& word) {
+  if (word.starts_with("--")) {
+    const OptionInfo* option = command.option(word);
+    return option != nullptr && option->takes_value ? option : nullptr;
+  }
+  for (std::size_t at = 1; at < word.size(); ++at) {
+    const OptionInfo* option = command.option(std::string{'-', word[at]});
+    if (option == nullptr) break;
+    if (option->takes_value) return at + 1 == word.size() ? option : nullptr;
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 const OptionInfo* CommandInfo::option(std::string_view word) const {
@@ -34,20 +54,29 @@ const CommandInfo* CommandInfo::command(std::string_view word) const {
   return found == commands.end() ? nullptr : &*found;
 }
 
-void expand_bare_wait(const CommandInfo& program, std::vector<std::string>& words) {
+bool CommandInfo::is_program(std::size_t argument) const {
+  return argument < arguments.size() && arguments[argument].names.front() == "command";
+}
+
+void make_explicit(const CommandInfo& program, std::vector<std::string>& words) {
   const CommandInfo* command = &program;
-  bool has_argument = false;
+  std::size_t arguments = 0;
   for (std::size_t at = 0; at < words.size() && words[at] != "--"; ++at) {
-    const OptionInfo* option = command->option(words[at]);
-    const auto rest = std::span(words).subspan(at + 1);
-    if (const CommandInfo* inner = command->command(words[at])) {
+    if (is_option_word(words[at])) {
+      const OptionInfo* option = option_before_value(*command, words[at]);
+      if (option == nullptr) continue;
+      if (option->is_shared_wait &&
+          is_bare_wait(*command, arguments > 0, std::span(words).subspan(at + 1))) {
+        words[at] += "=" + to_text(DurationLimits{}.most);
+      } else {
+        ++at;
+      }
+    } else if (const CommandInfo* inner = command->command(words[at])) {
       command = inner;
-    } else if (option == nullptr || !option->takes_value) {
-      has_argument |= !words[at].starts_with('-');
-    } else if (option->is_shared_wait && is_bare_wait(*command, has_argument, rest)) {
-      words[at] += "=" + to_text(DurationLimits{}.most);
-    } else {
-      ++at;
+      arguments = 0;
+    } else if (command->is_program(arguments++)) {
+      words.insert(words.begin() + static_cast<std::ptrdiff_t>(at), "--");
+      return;
     }
   }
 }

@@ -51,9 +51,12 @@ struct CommandInfo {
   // These return null if there is none.
   const OptionInfo* option(std::string_view word) const;
   const CommandInfo* command(std::string_view word) const;
+  // True if the argument with this index is the name of a program that the command runs.
+  bool is_program(std::size_t argument) const;
 };
 
-// Gives the longest duration to a `--wait` that needs a value and is not followed by one.
-void expand_bare_wait(const CommandInfo& program, std::vector<std::string>& words);
+// Writes out what CLI11 cannot infer. A `--wait` that needs a value and is not followed by one gets
+// the longest duration. `--` goes before the name of a program, whose arguments are all its own.
+void make_explicit(const CommandInfo& program, std::vector<std::string>& words);
 
 }  // namespace cluster::app

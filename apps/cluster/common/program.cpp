@@ -1,9 +1,12 @@
 // Parses the command line, explains what is wrong with it, and runs the command that it names.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <cstdio>
 #include <iostream>
 #include <memory>
 #include <optional>
@@ -190,26 +193,15 @@ std::string pass_options_on(const CLI::App& command) {
   return {};
 }
 
-// In `run echo -n 3`, the user has most likely meant the option for the program. Scripts of release
-// 1.0 may rely on such a line, so it only gets a warning. They cannot have used --detach.
-Result<void> check_options_after_program(const CLI::App& command) {
-  const auto& order = command.parse_order();
-  std::vector<std::string> names;
-  for (auto at = std::ranges::find(order, command.get_option_no_throw("command"));
-       at != order.end(); ++at) {
-    if (!(*at)->get_positional() && std::ranges::count(names, (*at)->get_name()) == 0)
-      names.push_back((*at)->get_name());
-  }
-  if (names.empty()) return {};
-  const bool is_one = names.size() == 1;
-  const std::string text =
-      fmt::format("{} {} of `{}`; write -- before the program to pass {} on",
-                  fmt::join(names, ", "), is_one ? "is taken as an option" : "are taken as options",
-                  command.get_name(), is_one ? "it" : "them");
-  const CLI::Option* detach = command.get_option_no_throw("--detach");
-  if (detach != nullptr && detach->count() > 0) return Error{Errc::invalid_argument, text};
-  complain("warning: " + text);
-  return {};
+// Commands print without checking each write, and a full disk must not look like success. The
+// reader of a pipe may leave early, as `head` does.
+int checked_for_lost_output(int code) {
+  const bool is_written = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;
+  if (code != 0 || is_written) return code;
+  struct stat file {};
+  if (::fstat(STDOUT_FILENO, &file) == 0 && (S_ISFIFO(file.st_mode) || S_ISSOCK(file.st_mode)))
+    return 0;
+  return fail({Errc::failed, "the output is not complete: cannot write to the standard output"});
 }
 
 void parse_words(CliNode& program, std::vector<std::string> words) {
@@ -235,7 +227,7 @@ std::optional<int> run_with_verb_as_name(const CLI::App& failed,
   } catch (const CLI::ParseError&) {
     return std::nullopt;
   }
-  return node_of(innermost(*program)).run();
+  return checked_for_lost_output(node_of(innermost(*program)).run());
 }
 
 }  // namespace
@@ -246,22 +238,20 @@ int run_program(int argc, char** argv) {
   std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
   if (words.size() == 2 && words.front() == "__complete") return print_completions(words.back());
   if (!words.empty() && words.front() == "version") words = {"--version"};
-  if (!words.empty() && words.front() == "help") {
-    words.erase(words.begin());
-    words.emplace_back("--help");
-  }
-  if (std::count(words.begin(), std::ranges::find(words, "--"), "--json") > 0)
-    print_errors_as_json();
+  const bool wants_help = !words.empty() && words.front() == "help";
+  if (wants_help) words.erase(words.begin());
   const std::string first = words.empty() ? "" : words.front();
   const auto program = make_program(first);
+  make_explicit(describe_command(*program), words);
+  const auto own_end = std::ranges::find(words, "--");
+  if (std::count(words.begin(), own_end, "--json") > 0) print_errors_as_json();
+  if (wants_help) words.insert(own_end, "--help");
   const auto known = names_in(*program);
   const bool is_known = std::ranges::find(known, first) != known.end();
   if (!first.empty() && !first.starts_with("-") && !is_known) {  // Also if --help follows it.
     return fail(
         {Errc::invalid_argument, unknown_command(first, known) + " (see `cluster --help`)"});
   }
-  if (std::ranges::find(words, "--wait") != words.end())
-    expand_bare_wait(describe_command(*program), words);
   try {
     parse_words(*program, words);
   } catch (const CLI::Success& success) {  // --help, --version
@@ -274,9 +264,7 @@ int run_program(int argc, char** argv) {
     if (run_with_verb_as_name(innermost(*program), words) == 0) return 0;
     return usage_error(*program, error);
   }
-  if (const auto checked = check_options_after_program(innermost(*program)); !checked)
-    return fail(checked.error());
-  return node_of(innermost(*program)).run();
+  return checked_for_lost_output(node_of(innermost(*program)).run());
 }
 
 }  // namespace cluster::app

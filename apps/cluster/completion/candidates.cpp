@@ -88,7 +88,7 @@ struct LinePosition {
       const bool is_wait_limit = given.contains("--wait") && parse_duration(word);
       if (is_help || is_wait_limit) return;
       if (const OptionInfo* known = argument()) given[known->names.back()] = word;
-      ++arguments;
+      is_after_dashes = command->is_program(arguments++) || is_after_dashes;
     }
   }
 

@@ -256,8 +256,7 @@ void add_mpirun(CliCommand program) {
   const CliCommand command =
       program.add("mpirun", "In the tasks of a gang: run a program as one world of Open MPI",
                   [arguments] { return cmd_mpirun(*arguments); });
-  command.option("command", arguments->command, "The program and its arguments, after --")
-      .required();
+  command.option("command", arguments->command, "The program, and all words after it").required();
   command
       .option("--option", arguments->options,
               "An argument for Open MPI's mpirun, as in --option=--tag-output; may be repeated")

@@ -40,7 +40,6 @@ struct RunOptions {
   ScheduleSettings schedule;
   bool has_input = false;
   bool has_terminal = false;
-  bool fails_on_gap = false;
   bool detaches = false;
   DeployOptions deployment;  // For --service.
   std::vector<std::string> given;
@@ -87,7 +86,7 @@ Result<JobSpec> job_of(const RunOptions& options) {
   if (!of_job) return std::move(of_job).error();
   if (options.command.empty() && settings->image.empty()) {
     return Error{Errc::invalid_argument,
-                 "nothing to run; write the program after --, or name an image with --image"};
+                 "nothing to run; name a program, or an image with --image"};
   }
   JobSpec job;
   std::string program =
@@ -250,7 +249,7 @@ int run_command_job(const RunOptions& options, Result<JobSpec> job) {
   warn_of_oom_kills(**client, **end, job->stages.front().settings);
   if (code != 0) explain(**client, **end);
   if (code == 127) suggest_upload(job->stages.front());
-  return code == 0 && options.fails_on_gap && session.has_lost_output() ? 1 : code;
+  return code == 0 && session.has_lost_output() ? 1 : code;
 }
 
 int cmd_run(RunOptions options) {
@@ -299,7 +298,7 @@ void add_run(CliCommand program) {
       program.add("run", "Run a command on the cluster and follow it to its end",
                   [options] { return cmd_run(*options); });
   command.option("command", options->command,
-                 "The program and its arguments, after --; default: that of the image");
+                 "The program, and all words after it; default: that of the image");
   command.amount("--cpus", options->cpus, "CPUs for each instance; default: the project's, or 0.1",
                  {});
   command.space("--mem", options->mem,
@@ -328,17 +327,12 @@ void add_run(CliCommand program) {
   command.flag("-i,--interactive", options->has_input,
                "Connect the command to standard input; otherwise its input is empty");
   command.flag("-t,--tty", options->has_terminal, "Give the command a terminal; implies -i");
-  const CliOption fail_on_gap =
-      command.flag("--fail-on-gap", options->fails_on_gap,
-                   "Exit with 1 if the command succeeds but its output is not complete");
-  command
-      .flag("-d,--detach", options->detaches, "Print the job's id and return; see `cluster wait`")
-      .excludes(fail_on_gap);
+  command.flag("-d,--detach", options->detaches,
+               "Print the job's id and return; see `cluster wait`");
   command
       .option("--schedule", options->schedule.times,
               "Create a schedule instead of running now: \"0 2 * * *\", @daily")
-      .not_empty()
-      .excludes(fail_on_gap);
+      .not_empty();
   command.option("--time-zone", options->schedule.time_zone,
                  "The time zone of the schedule and the deadline; default: UTC");
   command
@@ -366,6 +360,7 @@ void add_run(CliCommand program) {
       "begins with the instance's index. The exit code is the command's, 128 + N if signal N "
       "ended\n"
       "it, 127 if there is no such program, and for several instances the first that is not 0.\n"
+      "It is 1 if the command succeeds but a part of its output is lost.\n"
       "The job stops on Ctrl-C, on any signal that ends this program, and when nobody reads its\n"
       "output any more (| head). Without -i or -t, it continues if this program or its machine\n"
       "dies. Programs and data must be on the agents' machines, in the\n"

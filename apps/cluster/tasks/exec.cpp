@@ -76,7 +76,7 @@ void add_exec(CliCommand program) {
                                          [options] { return cmd_exec(*options); });
   add_task_name(command, options->task, " that has one running task");
   command.option("command", options->command,
-                 "The program and its arguments, after --; default: /bin/sh");
+                 "The program, and all words after it; default: /bin/sh");
   command.flag("-i,--interactive", options->has_input,
                "Connect the command to standard input; otherwise its input is empty");
   command.flag("-t,--tty", options->has_terminal, "Give the command a terminal; implies -i");

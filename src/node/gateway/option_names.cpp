@@ -26,7 +26,7 @@ constexpr std::string_view command_options =
     "default-resources deliver-to description detach diff digest-interval dir directory disallow "
     "direct "
     "disconnect discover dns domain download download-cache drain drain-timeout dry-run "
-    "election-timeout empty env env-file expect expect-revision fail-on-gap features fence-after "
+    "election-timeout empty env env-file expect expect-revision features fence-after "
     "file follow followers no-cleanup "
     "follow-links for force force-new-cluster foreground format from grace grep group guarantee "
     "help history host host-path hostname http http-advertise http-login http-optional http-plain "

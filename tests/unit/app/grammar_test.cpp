@@ -119,7 +119,7 @@ TEST_CASE("the option --wait needs no duration, and a mistyped one does not beco
     std::istringstream text(line);
     std::vector<std::string> words;
     for (std::string word; text >> word;) words.push_back(word);
-    expand_bare_wait(whole_program(), words);
+    make_explicit(whole_program(), words);
     return std::ranges::count(words, "--wait=" + to_text(DurationLimits{}.most)) == 1;
   };
   for (const char* line :
@@ -134,6 +134,26 @@ TEST_CASE("the option --wait needs no duration, and a mistyped one does not beco
         "lock name -- true --wait", "deploy --wait"}) {
     INFO(line);
     CHECK_FALSE(is_unlimited(line));
+  }
+}
+
+TEST_CASE("the options of a command end at the name of its program", "[app][grammar]") {
+  for (const std::string expected :
+       {"run -- head -n 3", "run -n 2 -it -ie A=1 -n3 --mem=5 -- ls -d -- x",
+        "exec web -i -- ls -t", "lock --ttl 5s name --wait 1m -- make --wait",
+        "elect name -- ./a --value 1", "mpirun --option x -- ./a --option y",
+        "volumes --json backup db - -- pg_dump --force",
+        "volumes restore db /srv --at 1 -- psql --json"}) {
+    std::istringstream text(expected);
+    std::vector<std::string> whole;
+    for (std::string word; text >> word;) whole.push_back(word);
+    std::vector<std::string> words = whole;
+    words.erase(std::ranges::find(words, "--"));
+
+    make_explicit(whole_program(), words);
+    CHECK(words == whole);
+    make_explicit(whole_program(), words);
+    CHECK(words == whole);
   }
 }
 
