@@ -19,6 +19,7 @@ struct Head {
   snapshotChecksum @10 :UInt32;
   content @11 :UInt8;             # The kind of the log's content: a number of LogContent.
   isVouched @12 :Bool;            # The writer refuses replicas that lack the data.
+  members @13 :List(UInt64);      # The ids of the log's members. Empty: they are not known.
 }
 
 struct Entry {

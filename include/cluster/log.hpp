@@ -168,6 +168,11 @@ struct LogOptions {
   std::vector<Peer> addresses{};
 
   bool entry_times = false;  // Gives proposals an `Entry::time`. All members must enable it.
+
+  // A founder notes outside of `directory` that its log exists, and then refuses to found it again
+  // in an empty one. It does so in this directory, which should be on another disk; by default,
+  // beside `directory` once the log has other members than its founders.
+  std::string founding_note_directory{};
 };
 
 // Names the leader. A term has one leader, and terms only grow. `is_self` becomes true once this
@@ -201,7 +206,8 @@ class Log {
   // with `corrupt` when the disk contradicts itself, `wrong_cluster` when the directory belongs to
   // another member or cluster, or `address_in_use` when it cannot listen. Without a replica,
   // `members` or `join` it fails with `invalid_argument` and the reason "no_replica". A token that
-  // the replica did not join with gives `already_exists`.
+  // the replica did not join with gives `already_exists`, and so do `members` for an empty
+  // directory if a note says that their log exists.
   static Result<Log> open(Runtime&, LogOptions);
 
   // Creates a new log, together with the other `members`. Later starts call `open` without

@@ -42,8 +42,8 @@ namespace cluster {
 class WorkKeeper;  // Internal.
 class PieceInstance;
 
-// How much of a kind there is, and where it may run. If copies declare different values, the latest
-// declaration counts.
+// How much of a kind there is, and where it may run. `Work::provide` says what counts if copies
+// give different values.
 struct WorkSpec {
   std::uint32_t count = 1;           // Number of pieces, at most `work_pieces_max`; 0: none.
   std::uint32_t per_member_max = 0;  // Maximum number of pieces of one member; 0: no limit.
@@ -231,8 +231,10 @@ class Work {
   // `leave` before, or stop them by then.
   ~Work();
 
-  // Offers to run pieces of this kind, and declares how much of it there is. Fails with
-  // `already_exists` if this copy already offers it.
+  // Offers to run pieces of this kind. The first `spec` says how much of it there is. A later one
+  // counts only if no copy has provided it before, and only in the fields that differ from its
+  // predecessor; so a restart undoes neither `WorkKind::declare` nor a newer build. Fails with
+  // `already_exists` if this copy already offers the kind.
   Result<WorkKind> provide(const std::string& kind, WorkSpec spec, WorkHandlers handlers);
   // Returns a kind that other copies run, to look up its owners.
   WorkKind kind(const std::string& name) const;
