@@ -45,6 +45,9 @@ type DeploymentSettings struct {
 	Rollback *bool `json:"rollback"`
 	// With `healthy_min` 0: the deployment also counts running instances that fail a readiness check.
 	AcceptUnhealthy bool `json:"accept_unhealthy"`
+	// Replaces one instance at a time: it ends, its successor starts, and the next follows once that
+	// is ready. Two versions then run together even if their instances write to the same volume.
+	InPlace bool `json:"in_place"`
 }
 
 type ScalingMetric string

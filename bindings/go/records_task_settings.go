@@ -201,6 +201,11 @@ type VolumeMount struct {
 	PerInstance bool `json:"per_instance"`
 	// For `persistent`. Default: that of the project.
 	Backup VolumeBackupPolicy `json:"backup"`
+	// For `persistent`: a directory of the sandbox, such as an upload. A new volume begins with its
+	// files instead of the image's.
+	InitialFiles string `json:"initial_files"`
+	// For `persistent`: the task fails instead of creating the volume.
+	MustExist bool `json:"must_exist"`
 }
 
 // A file that the agent puts into the sandbox before the task starts.

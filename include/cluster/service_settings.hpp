@@ -46,8 +46,12 @@ struct DeploymentSettings {
   bool rollback = true;  // A failed deployment goes back to the version before it.
   // With `healthy_min` 0: the deployment also counts running instances that fail a readiness check.
   bool accept_unhealthy = false;
+  // Replaces one instance at a time: it ends, its successor starts, and the next follows once that
+  // is ready. Two versions then run together even if their instances write to the same volume.
+  bool in_place = false;
   CLUSTER_FIELDS(kind, batches, pause, is_manual | named("manual"), approval_url, healthy_min,
-                 extra_max, healthy_for, deadline, failures_max, rollback, accept_unhealthy)
+                 extra_max, healthy_for, deadline, failures_max, rollback, accept_unhealthy,
+                 in_place)
   friend bool operator==(const DeploymentSettings&, const DeploymentSettings&) = default;
 };
 

@@ -147,6 +147,10 @@ struct VolumeMount {
   // For `persistent` in a service: instance 0 uses `source`, instance 1 "SOURCE-1", and so on.
   bool per_instance = false;
   VolumeBackupPolicy backup{};  // For `persistent`. Default: that of the project.
+  // For `persistent`: a directory of the sandbox, such as an upload. A new volume begins with its
+  // files instead of the image's.
+  std::string initial_files{};
+  bool must_exist = false;  // For `persistent`: the task fails instead of creating the volume.
   friend bool operator==(const VolumeMount&, const VolumeMount&) = default;
 };
 

@@ -249,13 +249,16 @@ class VolumePreparation {
     // A disk may have been mounted there since the agent has started.
     if (auto closed = close_volumes_directory(options_.directory); !closed && !volume.read_only)
       return closed.error();
+    if (std::error_code error;
+        volume.must_exist && !std::filesystem::exists(options_.directory + "/" + name, error)) {
+      return Error{Errc::invalid_argument,
+                   name + " must exist, but this agent does not have it; create or restore it"};
+    }
     const auto claim = claim_of_task(task_, name);
     if (!claim) return claim.error();
     if (auto claimed = claim_local_volume(options_.directory, name, *claim); !claimed)
       return claimed.error();
-    // The image's files at the target do not belong at the top of a volume that is mounted in part.
-    auto path = with_file_access(
-        [&] { return find_persistent(name, volume.sub_path.empty() ? volume.target : "/"); });
+    auto path = with_file_access([&] { return find_persistent(volume); });
     if (!path) return path;
     remember_volume(options_.directory, name);
     // An operator may have replaced the directory by a link to another disk.
@@ -266,15 +269,21 @@ class VolumePreparation {
     return target;
   }
 
-  Result<std::string> find_persistent(const std::string& name, const std::string& target) {
-    const std::string path = options_.directory + "/" + name;
+  Result<std::string> find_persistent(const VolumeMount& volume) {
+    const std::string path = options_.directory + "/" + volume.source;
+    // The image's files at the target do not belong at the top of a volume that is mounted in part.
+    const std::string target = volume.sub_path.empty() ? volume.target : "/";
+    const bool has_own_files = !volume.initial_files.empty();
     struct stat info {};
     std::vector<std::string> contents;
     const bool is_new = ::lstat(path.c_str(), &info) != 0;
-    if (image_ != nullptr && target != "/" && (is_new || takes_files_later(path))) {
+    if (image_ != nullptr && target != "/" && !has_own_files &&
+        (is_new || takes_files_later(path))) {
       contents = LayeredFiles(image_->layers).find_directory(target);
     }
-    if (!contents.empty()) {
+    if (is_new && has_own_files) {
+      if (auto made = fill_from_sandbox(path, volume.initial_files); !made) return made.error();
+    } else if (!contents.empty()) {
       std::ranges::reverse(contents);
       if (auto made = fill_new(path, contents); !made) return std::move(made).error();
     } else if (::mkdir(path.c_str(), 0755) == 0) {
@@ -297,6 +306,22 @@ class VolumePreparation {
     std::error_code error;
     return !task_.settings.project.empty() && !std::filesystem::is_symlink(path, error) &&
            std::filesystem::is_empty(path, error) && !error;
+  }
+
+  // Another task may create the volume meanwhile, and then its files stay.
+  Result<void> fill_from_sandbox(const std::string& path, const std::string& directory) {
+    const auto files = resolve_in_sandbox(sandbox_, directory);
+    if (std::error_code error; !files || !std::filesystem::is_directory(*files, error))
+      return Error{Errc::invalid_argument, "the sandbox has no directory " + directory};
+    std::string place = place_of_unfinished(options_.directory);
+    if (::mkdtemp(place.data()) == nullptr) return system_error("create " + place, errno);
+    const std::string made = place + "/volume";
+    const auto copied = copy_layers({*files}, made, cancel_);
+    const auto completed = copied ? complete_volume(made, path) : Result<bool>(copied.error());
+    remove_tree(place);
+    if (!completed) return completed.error();
+    if (*completed) prepared_.filled.push_back(path);
+    return {};
   }
 
   // No task sees a new volume before it has all of the image's files.
@@ -452,6 +477,11 @@ Result<void> give_volumes(const PreparedVolumes& volumes, const ContainerPlan& p
     }
   }
   for (const std::string& path : volumes.empty_external) give(path);
+  for (const std::string& path : volumes.filled) {
+    const int code =
+        give_tree(path, outside_id(plan.users, plan.user), outside_id(plan.groups, plan.group));
+    if (code != 0) return system_error("give the volume " + path + " to the task's user", code);
+  }
   for (const std::string& path : volumes.created) {
     if (!give(path)) {
       return system_error("give the volume " + path + " to the task's user", errno);

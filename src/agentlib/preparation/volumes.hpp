@@ -36,11 +36,12 @@ struct PreparedVolumes {
   std::vector<std::string> empty_external{};  // These may be new. Their storage may keep its owner.
   std::string root{};  // The directory of the volume that has the writable layer. Empty: none.
   std::vector<std::string> managed{};  // Lists the persistent volumes that the cluster has created.
+  std::vector<std::string> filled{};   // New volumes with `initial_files` of the agent's user.
 };
 
-// The task's external volumes must be attached. Another new persistent volume begins with the files
-// that `image` has at its target. Errors name the volume and say what to do. The task has passed
-// `prepare_shared_volumes`.
+// The task's external volumes must be attached. Another new persistent volume begins with its
+// `initial_files`, or else with those that `image` has at its target. Errors name the volume and
+// say what to do. The task has passed `prepare_shared_volumes`.
 Result<PreparedVolumes> prepare_volumes(const TaskSpec& task, const std::string& sandbox,
                                         const VolumeOptions& options, const Image* image = nullptr,
                                         const std::stop_token& cancel = {});

@@ -53,6 +53,8 @@ std::string problem_of_deployment(const DeploymentSettings& deployment) {
   }
   const bool has_steps =
       deployment.kind == DeploymentKind::blue_green || !deployment.batches.empty();
+  if (has_steps && deployment.in_place)
+    return "deployment.in_place replaces one instance at a time; leave out batches and blue_green";
   if (!has_steps && (deployment.is_manual || deployment.pause > Duration::zero() ||
                      !deployment.approval_url.empty())) {
     return "deployment.manual, pause and approval_url apply after each batch but the last; add "

@@ -335,7 +335,8 @@ inline RequestDescriptor descriptor_of(const DeployRequest& request) {
   return {
       .effect = changes_object(request.job.name, ProjectEffect::addition),
       .permission = for_object(Right::run),
-      .format = std::max(is_new ? 10U : 0U, settings.deployment.accept_unhealthy ? 12U : 0U),
+      .format = std::max({is_new ? 10U : 0U, settings.deployment.accept_unhealthy ? 12U : 0U,
+                          settings.deployment.in_place ? 13U : 0U}),
       .leader_format = std::max(settings.parallel_start || !settings.pin_images ? 10U : 0U, stored),
       .row = {RowTable::documents,
               is_service ? document_of_service(name) : document_of_schedule(name)},

@@ -29,6 +29,18 @@ std::string problem_of_sub_path(const std::string& place, const VolumeMount& vol
   return {};
 }
 
+std::string problem_of_new_volume(const std::string& place, const VolumeMount& volume) {
+  const std::string& files = volume.initial_files;
+  if (files.empty() && !volume.must_exist) return {};
+  const std::string key = place + (files.empty() ? ".must_exist" : ".initial_files");
+  if (volume.kind != VolumeKind::persistent || !volume.csi.driver.empty() || is_root_volume(volume))
+    return key + " is only used with the kind \"persistent\", without csi, and not at /";
+  if (!files.empty() && volume.must_exist) return key + " has no effect with must_exist";
+  if (files.starts_with('/') || has_step_up(files))
+    return key + " is " + quoted_setting(files) + "; write a path below the task's sandbox";
+  return {};
+}
+
 std::string problem_of_mount_options(const std::string& place, const VolumeMount& volume,
                                      bool has_image) {
   const bool is_memory = volume.kind == VolumeKind::tmpfs;
@@ -49,6 +61,7 @@ std::string problem_of_mount_options(const std::string& place, const VolumeMount
     return place + (volume.sub_path.empty() ? ".containers" : ".sub_path") +
            " is set without an image; name one or leave it out";
   }
+  if (std::string problem = problem_of_new_volume(place, volume); !problem.empty()) return problem;
   return problem_of_sub_path(place + ".sub_path", volume);
 }
 

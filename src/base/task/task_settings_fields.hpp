@@ -17,7 +17,8 @@ CLUSTER_FIELDS_OF(NetworkSettings, mode, name, ports, dns, hosts, names, near, a
                   search, route_unready, segments, internal, dns_options, links, mac_address);
 CLUSTER_FIELDS_OF(ExternalVolume, driver, parameters, id, snapshot, file_system, mount_options);
 CLUSTER_FIELDS_OF(VolumeMount, kind, source, target, read_only, size_max, shared, csi, map_ids,
-                  create, sub_path, mode, owner, containers, keep, per_instance, no_exec, backup);
+                  create, sub_path, mode, owner, containers, keep, per_instance, no_exec, backup,
+                  initial_files, must_exist);
 CLUSTER_FIELDS_OF(Download, url, path, sha256, extract, keep_archive, executable, cache);
 CLUSTER_FIELDS_OF(HealthCheck, kind, purpose, command, port, port_index, path, delay, grace,
                   interval, timeout, failures_max, start_interval);

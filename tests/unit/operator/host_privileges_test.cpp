@@ -77,7 +77,7 @@ const std::vector<SettingRow> contained_settings = {
     {"network.publish.", "address port target protocol"},
     {"volumes.",
      "target read_only size_max shared map_ids create sub_path mode owner containers keep "
-     "per_instance no_exec"},
+     "per_instance no_exec initial_files must_exist"},
     {"volumes.backup.", "every keep to credentials_secret disabled"},
     {"volumes.csi.", "driver file_system"},
     {"downloads.", "path sha256 extract keep_archive executable cache"},

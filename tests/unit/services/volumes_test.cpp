@@ -91,6 +91,24 @@ TEST_CASE("a version that fails ends before the one with the same volume comes b
   CHECK(world.ready("db", 1) == 2);
 }
 
+TEST_CASE("a deployment in place keeps all but one of the instances that write to a volume") {
+  DatabaseWorld world;
+  const ServiceSettings settings{
+      .deployment = {.healthy_min = 66, .extra_max = 0, .in_place = true}};
+  REQUIRE(world.deploy(world.database("one", 3), settings).empty());
+  world.run(40);
+  const std::string command = GENERATE("two", "fail");
+
+  REQUIRE(world.deploy(world.database(command, 3), settings).empty());
+  for (int i = 0; i < 200; ++i) {
+    world.step();
+    REQUIRE(world.running.size() >= 2);
+    REQUIRE(world.running.size() <= 3);
+  }
+
+  CHECK(world.ready("db", command == "two" ? 2 : 1) == 3);
+}
+
 TEST_CASE("a paused deployment does not bring back the old version beside the new one") {
   DatabaseWorld world;
   REQUIRE(world.deploy(world.database("one", 2)).empty());

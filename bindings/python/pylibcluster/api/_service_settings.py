@@ -44,6 +44,10 @@ class DeploymentSettings:
     #: With `healthy_min` 0: the deployment also counts running instances that fail a readiness
     #: check.
     accept_unhealthy: bool = False
+    #: Replaces one instance at a time: it ends, its successor starts, and the next follows once
+    #: that is ready. Two versions then run together even if their instances write to the same
+    #: volume.
+    in_place: bool = False
 
 
 class ScalingMetric(OpenEnum):

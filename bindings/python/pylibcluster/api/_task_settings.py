@@ -202,6 +202,11 @@ class VolumeMount:
     per_instance: bool = False
     #: For `persistent`. Default: that of the project.
     backup: VolumeBackupPolicy = field(default_factory=VolumeBackupPolicy)
+    #: For `persistent`: a directory of the sandbox, such as an upload. A new volume begins with its
+    #: files instead of the image's.
+    initial_files: str = ""
+    #: For `persistent`: the task fails instead of creating the volume.
+    must_exist: bool = False
 
 
 @dataclass(slots=True, kw_only=True)

@@ -225,8 +225,9 @@ void ServiceCore::examine(Round& round) {
   if (is_active && (postpone_deployment(round) || check_deployment(round))) return;
   // An instance can take over the files of another only after that one has ended.
   const bool is_in_order =
-      round.is_ordered || (is_active && !round.is_alone && round.goals.size() == 1 &&
-                           jobs::passes_files_on(state_, round.service));
+      round.is_ordered || (is_active && round.goals.size() == 1 &&
+                           (round.settings().deployment.in_place ||
+                            (!round.is_alone && jobs::passes_files_on(state_, round.service))));
   if (is_in_order ? adjust_in_order(round) : adjust(round)) return;
   if (is_active && advance(round)) return;
   if (!is_active && (adopt(round) || plan_moves(round))) return;
