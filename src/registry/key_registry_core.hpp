@@ -137,6 +137,7 @@ struct Registry::Core final : StateMachine, registry::Backend, std::enable_share
   }
   void keep(LeaseId, Duration ttl, Time sent_at) override;
   void keep_no_longer(LeaseId) override;
+  Time sure_until(LeaseId) const override;
   Op<LeaseLoss> lease_loss(LeaseId) override;
   void on_renewed(const std::vector<LeaseId>&, Time sent_at);
 

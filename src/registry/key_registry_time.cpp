@@ -67,6 +67,11 @@ void Registry::Core::keep(LeaseId lease, Duration ttl, Time sent_at) {
   arm();
 }
 
+Time Registry::Core::sure_until(LeaseId lease) const {
+  const std::lock_guard lock(mutex);
+  return kept_.sure_until(lease);
+}
+
 void Registry::Core::keep_no_longer(LeaseId lease) {
   News news;
   {

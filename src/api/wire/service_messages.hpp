@@ -222,11 +222,12 @@ struct InstanceRow {
   // Replaces the resolver's settings after a change of the job's network
   // (agentlib/network/dns/task_zone.hpp).
   std::string dns_scope{};
-  std::string local_address{};  // The instance's own, if its agent `is_local_network`.
+  std::string local_address{};   // The instance's own, if its agent `is_local_network`.
+  bool obeys_firewalls = false;  // Its published ports are open only where the firewall allows it.
   CLUSTER_FIELDS(service, version, job, task, agent, hostname, address, ports,
                  is_ready | named("ready"), index, group, network, is_near | named("near"), rack,
                  zone, allow_from, client_machines, machine, aliases, publish, routes_unready,
-                 dns_scope, local_address)
+                 dns_scope, local_address, obeys_firewalls)
 
   // Returns "kafka-0.kafka" for number 0 of the ordered service kafka; empty: it has no such name.
   std::string own_name() const {

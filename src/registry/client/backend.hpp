@@ -110,6 +110,8 @@ class RegistryBackend {
   // Starts renewing a lease. `sent_at` is when the command that granted it was sent.
   virtual void keep(LeaseId, Duration ttl, Time sent_at) = 0;
   virtual void keep_no_longer(LeaseId) = 0;
+  // Returns the time until which a kept lease certainly lives; the clock's zero if it is not kept.
+  virtual Time sure_until(LeaseId) const = 0;
   virtual Op<LeaseLoss> lease_loss(LeaseId) = 0;
   virtual std::optional<LeaseInfo> lease(LeaseId) const = 0;
   virtual std::vector<NamespaceInfo> namespaces() const = 0;

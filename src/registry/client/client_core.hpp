@@ -66,6 +66,7 @@ class ClientCore {
   Time deadline(Time now) const;  // When to call `on_time` again.
 
   KeptLeases& leases() { return kept_; }
+  const KeptLeases& leases() const { return kept_; }
   std::shared_ptr<SessionBook> take_session() { return std::exchange(own_, nullptr); }
   void end_all(const Error& why, Effects&);
 

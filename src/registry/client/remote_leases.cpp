@@ -24,6 +24,11 @@ void RemoteRegistry::keep_no_longer(LeaseId lease) {
   });
 }
 
+Time RemoteRegistry::sure_until(LeaseId lease) const {
+  const std::lock_guard lock(mutex_);
+  return core_.leases().sure_until(lease);
+}
+
 Op<LeaseLoss> RemoteRegistry::lease_loss(LeaseId lease) {
   if (host_.is_forked()) return Op<LeaseLoss>::ready(runtime::forked_error());
   Promise<LeaseLoss> promise(host_.delivery());

@@ -45,6 +45,7 @@ class RemoteRegistry final : public Backend, public std::enable_shared_from_this
   LeaseId draw_lease() override { return LeaseId(host_.random_seed() | 1); }
   void keep(LeaseId, Duration ttl, Time sent_at) override;
   void keep_no_longer(LeaseId) override;
+  Time sure_until(LeaseId) const override;
   Op<LeaseLoss> lease_loss(LeaseId) override;
   std::optional<LeaseInfo> lease(LeaseId) const override { return std::nullopt; }
   std::vector<NamespaceInfo> namespaces() const override { return {}; }
