@@ -1,10 +1,12 @@
 // Starts the page: the session, the header with its navigation, and the views.
 import { ApiError, remove } from "./core/api.js";
 import { h, render } from "./core/dom.js";
+import { masters } from "./core/masters.js";
 import { go, start, to } from "./core/router.js";
 import { session } from "./core/session.js";
 import { live } from "./core/watch.js";
 import { adviceFor, callout, heading } from "./parts/basics.js";
+import { openDialog } from "./parts/dialog.js";
 import { startFinder } from "./parts/finder.js";
 import { agentsView, agentView } from "./views/agents.js";
 import { auditView } from "./views/audit.js";
@@ -191,8 +193,14 @@ function nextTheme() {
 }
 
 async function logOut() {
-  await remove("session");
-  location.assign(to``);
+  try {
+    await remove("session");
+    location.assign(to``);
+  } catch (caught) {
+    const why = caught instanceof ApiError ? caught.message : String(caught);
+    const text = `Log out again when a master responds, or remove the session's token. ${why}`;
+    masters.stayFor(openDialog({ title: "You are still logged in", text }));
+  }
 }
 
 /** @param {string} path */

@@ -360,5 +360,33 @@ class FollowerTest(ClusterTest):
         self.assertEqual(browser.request("GET", "/ui/main.js").status, 200)
 
 
+class LogoutTest(ClusterTest):
+    up = ("--masters", "3", "--agents", "0")
+
+    def test_a_logout_at_a_follower_ends_the_session_or_says_that_it_could_not(self) -> None:
+        self.cluster("rights", "grant", "local", "admin", check=True)
+        self.cluster("rights", "grant", "bob", "viewer", check=True)
+        leader = self.cluster.leader()
+        follower, third = sorted({"master-1", "master-2", "master-3"} - {leader})
+        at_leader, at_follower = (Browser(address_of(self.cluster, name)) for name in (leader, follower))
+
+        def log_in() -> None:
+            url = self.cluster("ui", "--print", "--user", "bob", check=True).stdout.strip()
+            at_leader.request("GET", url[url.index("/cluster/v1/"):])
+            at_leader.get("tasks")
+            at_follower.cookies = dict(at_leader.cookies)
+
+        log_in()
+        self.assertEqual(at_follower.request("DELETE", "/cluster/v1/session", headers=CHANGE).status, 200)
+        until(lambda: at_leader.request("GET", "/cluster/v1/tasks").status == 401, 10, "the session has ended")
+
+        log_in()
+        self.cluster.kill(leader)
+        self.cluster.kill(third)
+        refused = at_follower.request("DELETE", "/cluster/v1/session", headers=CHANGE)
+        self.assertIn("the session has not ended", refused.text)
+        self.assertEqual(at_follower.cookies, at_leader.cookies)
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -48,6 +48,18 @@ class ManagedWebTest(unittest.TestCase):
         other.post("session", json.dumps({"token": code}), status=401)
         other.get("agents", status=401)
 
+    def test_the_code_of_a_link_is_no_token(self) -> None:
+        url = program("ui", "--print", "--context", "default", env=self.environment, check=True).stdout.strip()
+        code = url.partition("code=")[2]
+        first, second = self.browser(), self.browser()
+        self.assertEqual(first.request("GET", "/cluster/v1/agents", headers={"Authorization": f"Bearer {code}"}).status, 401)
+        first.cookies["cluster-session"] = code
+        first.get("agents", status=401)
+        first.post("session", json.dumps({"token": code}))
+        first.get("agents")
+        second.post("session", json.dumps({"token": code}), status=401)
+        self.assertIn("problem=", second.request("GET", url.partition(self.address)[2]).header("Location"))
+
     def test_a_revoked_user_loses_its_open_connection(self):
         admin, _ = self.log_in()
         self.assertIn("BEGIN CERTIFICATE", admin.get("ca")["certificates"])

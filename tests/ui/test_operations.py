@@ -1,6 +1,7 @@
 """What people do with the pages of a real cluster: find a failure, see why a task waits, drain an agent, be refused."""
 
 import concurrent.futures
+import json
 import os
 import signal
 import sys
@@ -183,6 +184,48 @@ class Operations(unittest.TestCase):
             [row["what"] for row in self.cluster.json("audit") if "shop" in row["what"]],
             ["deploy shop", "scale shop to 1"],
         )
+
+    def test_the_form_changes_only_what_was_edited(self) -> None:
+        self.cluster("deploy", "--force", "-", check=True, input="""name = "desk"
+            kind = "service"
+            command = ["sh", "-c", "exec sleep 1000"]
+            env = { GREETING = "hello" }
+            kill_grace = "1s"
+            resources = "disk:7"
+            network.ports = [{ name = "http" }]
+            checks = [{ kind = "http", purpose = "readiness", path = "/", interval = "3s" }]""")
+        self.addCleanup(self.cluster, "kill", "--wait", "desk")
+        self.addCleanup(self.page.open, "about:blank")
+        self.log_in("olga", "deploy?service=desk")
+        self.page.until(lambda: "sleep" in self.page.run("return document.querySelector('#file').value"), "the file")
+        self.page.click_text("Form", "button")
+        self.page.type("#field-command", " 'two words'")
+        self.page.press("Enter")
+        self.page.click_text("Deploy", "button")
+        self.page.see("desk is being deployed.")
+        changes = self.cluster.json("versions", "desk", "--diff")["changes"]
+        self.assertEqual([(one["field"], json.loads(one["after"])) for one in changes],
+                         [("command", ["sh", "-c", "exec sleep 1000", "two words"])])
+
+    def test_a_narrowed_grant_replaces_the_wide_one(self) -> None:
+        for principal, rights in [("ada", "admin"), ("wilma", "developer")]:
+            self.cluster("rights", "grant", principal, rights, check=True)
+        self.tokens["ada"] = self.cluster("tokens", "make", "ada", check=True).stdout.strip()
+        self.log_in("ada", "permissions")
+        self.page.click("//tr[contains(., 'wilma')]//button[.='Change']")
+        self.page.type("#field-role", "web")
+        self.page.press("Enter")
+        self.page.see("wilma has: developer")
+        self.assertEqual([row["role"] for row in self.cluster.json("rights") if row["principal"] == "wilma"], ["web"])
+
+    def test_a_logout_that_fails_says_so(self) -> None:
+        self.log_in("victor")
+        self.addCleanup(self.page.open, "about:blank")
+        self.page.devtools("Network.enable")
+        self.page.devtools("Network.setBlockedURLs", urls=["*/session"])
+        self.addCleanup(self.page.devtools, "Network.setBlockedURLs", urls=[])
+        self.page.click_text("Log out", "button")
+        self.page.see("You are still logged in")
 
     def test_an_operator_creates_and_removes_a_project(self) -> None:
         self.log_in("olga", "projects")

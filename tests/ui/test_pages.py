@@ -199,7 +199,8 @@ class Pages(unittest.TestCase):
         self.page.click_text("Form", "button")
         value = "return document.querySelector('#field-command').value"
         self.page.until(lambda: bool(self.page.run(value)), "the current command")
-        self.page.see("The form cannot show scaling")
+        self.page.click_text("Job file", "button")
+        self.assertIn('"scaling"', self.page.run("return document.querySelector('#file').value"))
 
     def test_output_is_followed_without_a_gap(self) -> None:
         task = next(row for row in self.server.data.tasks if row["state"] == "running")

@@ -95,57 +95,89 @@ function withDefaultsSpelled(file) {
   return file;
 }
 
-const USUAL_GRACE = "5s";
+/** @param {string} word */
+const quotedWord = (word) =>
+  /^[^\s'"]+$/.test(word) ? word : `'${word.replaceAll("'", `'"'"'`)}'`;
 
-/** @param {unknown} a @param {unknown} b */
-const isSame = (a, b) => JSON.stringify(a) === JSON.stringify(b);
+/** @param {string} line Quotes keep words together, as in a shell. */
+const wordsOf = (line) =>
+  (line.match(/(?:'[^']*'|"[^"]*"|\S)+/g) ?? []).map((word) =>
+    word.replace(/'([^']*)'|"([^"]*)"/g, "$1$2"),
+  );
+
+/** @param {Record<string, any>} file @returns {Record<string, any> | undefined} */
+const httpCheckOf = (file) =>
+  file.checks?.find((/** @type {{kind?: string}} */ one) => one.kind?.startsWith("http"));
 
 /**
- * Fills the form with the content of a job file. Also names the keys that the form cannot show.
- * @param {Record<string, any>} file @returns {{form: ServiceForm, missing: string[]}}
+ * Fills the form with the content of a job file.
+ * @param {Record<string, any>} file @returns {ServiceForm}
  */
 export function formOf(file) {
-  const { name, kind, instances, shell, command, image, resources, kill_grace: grace } = file;
-  const { network, checks, deployment, ...others } = file;
-  const { cpus = 0, mem = 0, ...more } = scalarsOf(resources ?? "");
-  const [port] = network?.ports ?? [];
-  const [check] = checks ?? [];
-  const isCanary = isSame(deployment, { batches: ["1"], manual: true });
-  const isBlueGreen = isSame(deployment, { kind: "blue_green" });
-  const { kind: of_check, purpose, path, ...rest_of_check } = check ?? {};
-  /** @type {Record<string, boolean>} What the form says itself, if it says everything. */
-  const isShown = {
-    name: true,
-    project: true,
-    kind: kind === "service",
-    instances: true,
-    shell: true,
-    command: command === undefined,
-    image: true,
-    resources: Object.keys(more).length === 0,
-    kill_grace: grace === USUAL_GRACE,
-    network: (network?.ports ?? []).length === 1 && Object.keys(network).length === 1,
-    checks:
-      checks?.length === 1 &&
-      of_check === "http" &&
-      purpose === "readiness" &&
-      isSame(rest_of_check, {}),
-    deployment: isCanary || isBlueGreen,
-  };
+  const { cpus = 0, mem = 0 } = { ...scalarsOf(file.resources ?? ""), ...file };
+  const check = httpCheckOf(file);
+  const { kind, manual } = file.deployment ?? {};
   return {
-    form: {
-      name,
-      image: image ?? "",
-      command: shell ?? (command ?? []).join(" "),
-      instances: String(instances),
-      cpus: String(cpus),
-      mem: String(mem),
-      port: port?.port ? String(port.port) : "",
-      health: path ?? "",
-      kind: isCanary ? "canary" : isBlueGreen ? "blue_green" : "rolling",
-    },
-    missing: Object.keys({ ...others, network, checks, deployment }).filter(
-      (key) => file[key] !== undefined && !isShown[key],
-    ),
+    name: file.name,
+    image: file.image ?? "",
+    command: file.shell ?? (file.command ?? []).map(quotedWord).join(" "),
+    instances: String(file.instances),
+    cpus: String(cpus),
+    mem: String(mem),
+    port: String(file.network?.ports?.[0]?.port || ""),
+    health: check ? (check.path ?? "/") : "",
+    kind: kind === "blue_green" ? kind : manual ? "canary" : "rolling",
   };
+}
+
+/** @param {Record<string, any>} file @param {"cpus" | "mem"} name @param {string} amount */
+function setAmount(file, name, amount) {
+  const others = (file.resources ?? "")
+    .split(";")
+    .filter((/** @type {string} */ part) => part !== "" && part.split(":")[0].trim() !== name);
+  file.resources = [...others, `${name}:${amount}`].join(";");
+  delete file[name];
+}
+
+/** @type {Record<keyof ServiceForm, (file: Record<string, any>, value: string) => void>} */
+const EDITS = {
+  name: (file, name) => Object.assign(file, { name }),
+  image: (file, image) => Object.assign(file, { image: image || undefined }),
+  command(file, line) {
+    if (file.command) file.command = line ? wordsOf(line) : undefined;
+    else file.shell = line || undefined;
+  },
+  instances: (file, count) => Object.assign(file, { instances: Number(count) }),
+  cpus: (file, amount) => setAmount(file, "cpus", amount),
+  mem: (file, amount) => setAmount(file, "mem", amount),
+  port(file, port) {
+    const [first = { name: "http" }, ...others] = file.network?.ports ?? [];
+    const edited = file.image || first.port ? { ...first, port: Number(port) } : first;
+    file.network = { ...file.network, ports: port ? [edited, ...others] : others };
+  },
+  health(file, path) {
+    const check = httpCheckOf(file);
+    const others = (file.checks ?? []).filter((/** @type {object} */ one) => one !== check);
+    if (!path) file.checks = others;
+    else if (check) check.path = path;
+    else file.checks = [...others, { kind: "http", purpose: "readiness", path }];
+  },
+  kind(file, kind) {
+    const usual = { kind: undefined, batches: undefined, manual: undefined };
+    const own = kind === "canary" ? { batches: ["1"], manual: true } : {};
+    file.deployment = { ...file.deployment, ...usual, ...(kind === "blue_green" ? { kind } : own) };
+  },
+};
+
+/**
+ * Returns the text of a job file, in which only those fields have changed that the form has.
+ * @param {Record<string, any>} file @param {ServiceForm} form
+ */
+export function editedJobFile(file, form) {
+  const before = formOf(file);
+  const edited = structuredClone(file);
+  for (const name of /** @type {(keyof ServiceForm)[]} */ (Object.keys(EDITS))) {
+    if (form[name] !== before[name]) EDITS[name](edited, form[name]);
+  }
+  return `${JSON.stringify(edited, null, 2)}\n`;
 }

@@ -43,6 +43,10 @@ export const masters = {
   },
   /** True if the page has input that would be lost with it. Dialogs are removed when they close. */
   hasInput: () => [...filled].some((holder) => holder.isConnected),
+  /** @param {Element} dialog The page stays while this is open, so that it can be read. */
+  stayFor(dialog) {
+    filled.add(dialog);
+  },
   /** The user leaves the view, and with it its input. */
   forgetInput() {
     filled.clear();

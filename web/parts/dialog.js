@@ -115,4 +115,5 @@ export function openDialog({ title, text, button, isDangerous, input, preview, r
     more = content;
     if (dialog.open) draw();
   });
+  return dialog;
 }

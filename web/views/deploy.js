@@ -1,7 +1,7 @@
 // Deploys a service, from a form or a job file. The plan is shown before anything changes.
 import { ApiError, get, path, post } from "../core/api.js";
 import { h } from "../core/dom.js";
-import { formOf, jobFileAgain, jobFileOf } from "../core/job_file.js";
+import { editedJobFile, formOf, jobFileAgain, jobFileOf } from "../core/job_file.js";
 import { go, to } from "../core/router.js";
 import { session } from "../core/session.js";
 import { adviceFor, callout, heading } from "../parts/basics.js";
@@ -26,7 +26,7 @@ const FIELDS = [
     help: "A name that exists gets a new version.",
     props: {
       required: true,
-      pattern: "[A-Za-z0-9][A-Za-z0-9._\\-]*",
+      pattern: "[A-Za-z0-9][A-Za-z0-9._~\\-]*",
       title: "Letters, digits, dots, dashes and underscores",
     },
   },
@@ -39,7 +39,7 @@ const FIELDS = [
   {
     name: "command",
     label: "Command",
-    help: "A line for the shell; without one, the image's own.",
+    help: "A line for the shell, or the arguments that the version has; empty: the image's own.",
     props: { placeholder: "exec ./server" },
   },
   { name: "instances", label: "Instances", props: { type: "number", min: "0", required: true } },
@@ -96,8 +96,8 @@ export function deployView(page) {
   const known = page.query.get("service") ?? "";
   let isForm = known === "";
   const form = { ...EMPTY };
-  /** @type {string[]} Keys of the current version's file that the form cannot show. */
-  let missing = [];
+  /** @type {Record<string, any> | null} The form edits this file, and keeps what it cannot show. */
+  let base = null;
   let text = "";
   let isBusy = false;
   /** @type {ApiError | null} */
@@ -114,11 +114,9 @@ export function deployView(page) {
         service.versions.find((one) => one.version === service.version) ?? service.versions.at(-1);
       if (!version) return;
       const job = await get(path`jobs/${version.job}`);
-      const file = jobFileAgain(job, version.settings, service.instances);
-      text = `${JSON.stringify(file, null, 2)}\n`;
-      const filled = formOf(file);
-      Object.assign(form, filled.form);
-      missing = filled.missing;
+      base = jobFileAgain(job, version.settings, service.instances);
+      Object.assign(form, formOf(base));
+      text = editedJobFile(base, form);
     } catch (caught) {
       error = errorOf(caught);
     }
@@ -141,10 +139,28 @@ export function deployView(page) {
     page.redraw();
   };
 
+  const textOfForm = () => {
+    if (base) return editedJobFile(base, form);
+    if (known) throw new ApiError(0, `The current version of ${known} has not been loaded.`);
+    return jobFileOf(form);
+  };
+
+  /** Lets the form continue with what was typed into the file. False: it cannot read that. */
+  const readText = () => {
+    try {
+      const file = JSON.parse(text);
+      Object.assign(form, formOf(file));
+      base = file;
+      return true;
+    } catch {
+      return false;
+    }
+  };
+
   const plan = (/** @type {Event} */ event) => {
     event.preventDefault();
-    if (isForm) text = jobFileOf(form);
     return during(async () => {
+      if (isForm) text = textOfForm();
       const { name } = await post("services?check=1", text);
       try {
         planned = { name, plan: await withNames(await post("plan", text)), problem: "" };
@@ -169,8 +185,12 @@ export function deployView(page) {
   };
 
   const choose = (/** @type {boolean} */ next) => {
-    if (isForm && !next && text === "") text = jobFileOf({ ...form, name: form.name || "web" });
-    isForm = next;
+    if (next === isForm) return;
+    if (!next && base) text = editedJobFile(base, form);
+    if (!next && text === "" && !known) text = jobFileOf({ ...form, name: form.name || "web" });
+    const isUnreadable = next && base !== null && !readText();
+    error = isUnreadable ? new ApiError(0, "The form can only edit a valid job file in JSON.") : null;
+    if (!isUnreadable) isForm = next;
     page.redraw();
   };
 
@@ -242,16 +262,6 @@ export function deployView(page) {
           ),
         ),
       ),
-      isForm && missing.length > 0
-        ? callout(
-            "wait",
-            h(
-              "p",
-              null,
-              `The form cannot show ${missing.join(", ")}, so a version that it describes would lack this. The job file has everything.`,
-            ),
-          )
-        : null,
       isForm
         ? h("div", { key: "fields", class: "fields" }, FIELDS.map(fieldOf))
         : h("div", { key: "text" }, fileField()),

@@ -152,18 +152,34 @@ function formOf(page, values, send) {
 /** @param {string} text "a, b c" */
 const words = (text) => text.split(/[\s,]+/).filter(Boolean);
 
+/** @param {string} id */
+async function removeFormer(id) {
+  try {
+    await post(path`grants/${id}/remove`);
+  } catch (caught) {
+    if (!(caught instanceof ApiError)) throw caught;
+    if (caught.status === 404) return;
+    const text = `The new grant is added, but the former one still applies: ${caught.message}`;
+    throw new ApiError(caught.status, text, caught.right);
+  }
+}
+
 /** @param {Page} page @returns {View} */
 export function grantsView(page) {
   const nothing = { principal: "", rights: "developer", role: "", job: "", users: "" };
   /** @type {Record<string, string>} */
   const values = { ...nothing };
   let isOpen = false;
+  let changed = ""; // The id of the grant that the form replaces.
   const form = formOf(page, values, async () => {
     const { principal, rights, role, job, users } = values;
     const grant = { principal, role, job, rights: words(rights), users: words(users) };
-    await post("grants", JSON.stringify(grant));
+    const { id } = await post("grants", JSON.stringify(grant));
+    // Principal and scope make the id, so a change of them has added a grant.
+    if (changed !== "" && changed !== id) await removeFormer(changed).finally(() => page.refresh());
     notify(`${principal} has: ${grant.rights.join(", ")}`);
     Object.assign(values, nothing);
+    changed = "";
     isOpen = false;
     page.refresh();
   });
@@ -172,6 +188,7 @@ export function grantsView(page) {
     for (const name of Object.keys(nothing)) {
       values[name] = String(grant[/** @type {keyof GrantRow} */ (name)]).replaceAll(",", ", ");
     }
+    changed = grant.id;
     isOpen = true;
     page.redraw();
     requestAnimationFrame(() => document.getElementById("field-rights")?.focus());
@@ -245,6 +262,8 @@ export function grantsView(page) {
         "aria-expanded": String(isOpen),
         onclick: () => {
           isOpen = !isOpen;
+          if (changed !== "") Object.assign(values, nothing);
+          changed = "";
           page.redraw();
         },
       },
@@ -261,7 +280,7 @@ export function grantsView(page) {
           : null,
         isOpen
           ? form.render(
-              "Grant",
+              changed === "" ? "Grant" : "Replace the grant",
               form.field(
                 "principal",
                 "Principal",

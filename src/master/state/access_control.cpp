@@ -4,16 +4,22 @@
 #include <utility>
 
 #include "api/model/caller.hpp"
+#include "api/model/session_tokens.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/reasons/reasons.hpp"
 #include "cluster/project_names.hpp"
 #include "master/state/task_callers.hpp"
+#include "master/state/token_lookup.hpp"
 
 namespace cluster::registry {
 namespace {
 
 constexpr std::string_view token_start = "cluster_";
 constexpr std::string_view group_start = "group:";
+
+Error token_refusal(std::string why) {
+  return reasons::invalid_token.of(std::move(why)).as(Errc::permission);
+}
 
 // `pattern` may end in "*". Empty: it matches everything.
 bool matches(std::string_view pattern, std::string_view name) {
@@ -168,24 +174,30 @@ std::string make_token(std::string_view id, std::string_view secret) {
   return std::string(token_start).append(id).append("_").append(secret);
 }
 
+Result<const TokenRecord*> valid_token(const ClusterState& state, std::string_view text,
+                                       WallTime now) {
+  const auto parts = parse_token(text);
+  if (!parts) return token_refusal("this is no token of a cluster: tokens begin with cluster_");
+  const TokenRecord* token = state.tokens().get(std::string(parts->id));
+  Sha256 sum;
+  sum.add(parts->secret);
+  if (token == nullptr || !is_same(token->hash, sum.bytes()))
+    return token_refusal("the token is not known: it was removed, or belongs to another cluster");
+  if (token->expires_at <= now) return token_refusal("the token " + token->id + " has expired");
+  return token;
+}
+
 Result<Caller> AccessControl::identify(Caller caller, WallTime now, SecretBox* keys) const {
   if (caller.token.empty() && caller.name == anonymous_peer)
     return Error{Errc::permission, "a client without a certificate needs a token (--token)"};
   if (is_task_token(caller.token)) return identify_task(state_, keys, caller, now);
   if (caller.token.empty()) return caller;
   if (auto user = impersonated_caller(caller)) return *std::move(user);
-  const auto refuse = [](std::string why) {
-    return reasons::invalid_token.of(std::move(why)).as(Errc::permission);
-  };
-  const auto parts = parse_token(caller.token);
-  if (!parts) return refuse("this is no token of a cluster: tokens begin with cluster_");
-  const TokenRecord* token = state_.tokens().get(std::string(parts->id));
-  Sha256 sum;
-  sum.add(parts->secret);
-  if (token == nullptr || !is_same(token->hash, sum.bytes())) {
-    return refuse("the token is not known: it was removed, or belongs to another cluster");
-  }
-  if (token->expires_at <= now) return refuse("the token " + token->id + " has expired");
+  const auto found = valid_token(state_, caller.token, now);
+  if (!found) return found.error();
+  const TokenRecord* token = *found;
+  if (token->description == login_link_description)
+    return token_refusal("this is the code of a login link, which only logs a browser in");
   return Caller{.name = token->principal,
                 .groups = token->groups,
                 .from = std::move(caller.from),

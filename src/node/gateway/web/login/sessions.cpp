@@ -14,6 +14,8 @@
 #include "master/operator/service.hpp"
 #include "master/replica/driver.hpp"
 #include "master/state/access_control.hpp"
+#include "master/state/command_codec.hpp"
+#include "master/state/token_lookup.hpp"
 #include "node/gateway/authentication.hpp"
 #include "node/gateway/web/response_tables.hpp"
 
@@ -91,7 +93,7 @@ Result<Caller> Sessions::identify(HttpRequest& request) const {
 void Sessions::handle(const WebCall& call) {
   if (call.is({"login"})) return begin_oidc(call);
   if (call.is({"login", "callback"})) return finish_oidc(call);
-  if (call.is({"login", "link"})) return redeem_link(call);
+  if (call.is({"login", "link"})) return redeem_link(call, call.parameter("code"));
   if (call.is_get()) return describe(call);
   if (call.request.method == "POST") return log_in(call);
   log_out(call);
@@ -137,7 +139,7 @@ std::string Sessions::cookie(std::string_view name, std::string_view value, Dura
   return settings_.is_secure ? text + "; Secure" : text;
 }
 
-void Sessions::log_in(const WebCall& call) const {
+void Sessions::log_in(const WebCall& call) {
   if (call.request.body.size() > strangers_body_max)
     return call.refuse(Errc::too_large, "a login has at most 64 KiB");
   const auto json = json_from<nlohmann::json>(call.request.body);
@@ -148,6 +150,9 @@ void Sessions::log_in(const WebCall& call) const {
   const std::string token = found->get<std::string>();
   const ClusterState& state = parts_.registry.state();
   const WallTime now = parts_.host.wall_now();
+  if (const auto link = registry::valid_token(state, token, now);
+      link && (*link)->description == login_link_description)
+    return redeem_link(call, token);
   const auto caller = registry::AccessControl(state).identify({.token = token}, now);
   const auto parts = registry::parse_token(token);
   if (!caller || !parts) {
@@ -161,42 +166,53 @@ void Sessions::log_in(const WebCall& call) const {
   call.reply->respond(std::move(response));
 }
 
-void Sessions::log_out(const WebCall& call) const {
+void Sessions::log_out(const WebCall& call, bool is_current) const {
+  auto finish = [call, empty = cookie(session_cookie, "", Duration(), "Strict")](
+                    const Result<Position>& done) {
+    if (!done)
+      return call.refuse(done.error().code, "the session has not ended: " + done.error().message());
+    HttpResponse response = json_response("{}");
+    response.headers.emplace_back("Set-Cookie", empty);
+    call.reply->respond(std::move(response));
+  };
   const std::string token = cookie_of(call.request, session_cookie);
-  const auto parts = registry::parse_token(token);
-  const TokenRecord* record =
-      parts ? parts_.registry.state().tokens().get(std::string(parts->id)) : nullptr;
-  // Other tokens are also used elsewhere. The caller has proved that this one is its own.
-  const bool is_own = record != nullptr && record->description == session_description &&
-                      record->principal == call.caller.name;
-  if (is_own) {
-    parts_.operators.handle({.body = wire::RemoveTokenRequest{record->id},
-                             .who = audit_name(call.caller),
-                             .cancel = {},
-                             .caller = {.name = call.caller.name, .is_trusted = true}},
-                            [](const wire::AdminBody&) {});
+  const auto record = registry::valid_token(parts_.registry.state(), token, parts_.host.wall_now());
+  if (!record && !is_current && registry::parse_token(token)) {
+    return parts_.log.read_barrier().then(
+        lifeline_.guard([this, call, finish](const Result<Position>& done) {
+          done ? log_out(call, true) : finish(done);
+        }));
   }
-  HttpResponse response = json_response("{}");
-  response.headers.emplace_back("Set-Cookie", cookie(session_cookie, "", Duration(), "Strict"));
-  call.reply->respond(std::move(response));
+  // Other tokens are also used elsewhere.
+  if (!record || (*record)->description != session_description) return finish(Position());
+  const TokenRecord& session = **record;
+  const std::string what = "remove token " + session.id + " of " + session.principal;
+  const operators::Request request{
+      .body = {}, .who = session.principal, .cancel = {}, .caller = call.caller};
+  // Browsers send the cookie only to this host, so a follower appends the command itself.
+  parts_.log.append(encode(ClusterCommand(RemoveToken{session.id})))
+      .then(lifeline_.guard([this, request, what, finish](const Result<Position>& done) {
+        if (!done) return finish(done);
+        parts_.operators.record_change(request, what);
+        parts_.log.read_barrier().then(finish);
+      }));
 }
 
-void Sessions::redeem_link(const WebCall& call) {
+void Sessions::redeem_link(const WebCall& call, const std::string& code) {
+  if (!parts_.master.is_leading())
+    return refuse_login(call, "this master does not lead; open the whole link instead");
   const ClusterState& state = parts_.registry.state();
   std::erase_if(redeemed_, [&](const std::string& id) { return !state.tokens().contains(id); });
-  const std::string code = call.parameter("code");
-  const auto parts = registry::parse_token(code);
-  const auto caller =
-      registry::AccessControl(state).identify({.token = code}, parts_.host.wall_now());
-  const TokenRecord* link = parts && caller ? state.tokens().get(std::string(parts->id)) : nullptr;
+  const auto found = registry::valid_token(state, code, parts_.host.wall_now());
+  const TokenRecord* link = found ? *found : nullptr;
   if (link == nullptr || link->description != login_link_description ||
       call.request.method == "HEAD" || !redeemed_.insert(link->id).second) {
     return refuse_login(call,
                         "this link has been used, or has expired; `cluster ui` makes a new one");
   }
   OidcIdentity identity;
-  identity.name = caller->name;
-  for (const std::string& group : caller->groups)
+  identity.name = link->principal;
+  for (const std::string& group : link->groups)
     identity.groups.push_back(operators::shown_name(group));
   // The log has the removal before the session, so no later leader accepts the link again.
   parts_.operators.handle(
@@ -250,6 +266,7 @@ void Sessions::finish_oidc(const WebCall& call) const {
 }
 
 void Sessions::refuse_login(const WebCall& call, const std::string& why) {
+  if (!call.is_get()) return call.refuse(Errc::permission, why);
   call.reply->respond(
       {.status = 303, .headers = {{"Location", "/ui/login?problem=" + url_encoded(why)}}});
 }
@@ -273,11 +290,13 @@ void Sessions::open_session(const WebCall& call, const OidcIdentity& identity) c
           return refuse_login(call, failure ? failure->error.context
                                             : "this master does not lead; log in at the leader");
         }
-        call.reply->respond({.status = 303,
-                             .headers = {{"Location", "/ui/"},
-                                         {"Set-Cookie", with_value(session, made->token)},
-                                         {"Set-Cookie", login},
-                                         {"Cache-Control", "no-store"}}});
+        HttpResponse response = json_response("{}");
+        if (call.is_get())
+          response = {.status = 303,
+                      .headers = {{"Location", "/ui/"}, {"Cache-Control", "no-store"}}};
+        response.headers.emplace_back("Set-Cookie", with_value(session, made->token));
+        response.headers.emplace_back("Set-Cookie", login);
+        call.reply->respond(std::move(response));
       });
 }
 

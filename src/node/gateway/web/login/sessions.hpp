@@ -39,13 +39,14 @@ class Sessions {
 
  private:
   void describe(const WebCall&) const;
-  void log_in(const WebCall&) const;
-  void log_out(const WebCall&) const;
-  void redeem_link(const WebCall&);
+  void log_in(const WebCall&);
+  // Responds once the session has ended at the masters. `is_current`: this one has just caught up.
+  void log_out(const WebCall&, bool is_current = false) const;
+  void redeem_link(const WebCall&, const std::string& code);
   void begin_oidc(const WebCall&) const;
   void finish_oidc(const WebCall&) const;
   void open_session(const WebCall&, const OidcIdentity&) const;
-  // Shows the page for logins with the reason.
+  // Shows the page for logins with the reason, or responds to the form on that page.
   static void refuse_login(const WebCall&, const std::string& why);
   std::string cookie(std::string_view name, std::string_view value, Duration lifetime,
                      std::string_view same_site) const;
