@@ -16,7 +16,7 @@ class MasterKeys {
  public:
   // Log and registry must outlive this object.
   MasterKeys(runtime::Host& host, Log& log, registry::RegistryDriver& registry)
-      : keys_(registry.keys().shared_from_this()), log_(log), service_(host, keys_) {
+      : keys_(registry.keys().shared_from_this()), log_(log), service_(host, log, keys_) {
     keys_->start_on(log_);
     log.watch_leadership([weak = std::weak_ptr(keys_)](const Leadership& leadership) {
       if (auto keys = weak.lock()) keys->on_leadership(leadership);

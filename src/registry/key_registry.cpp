@@ -95,6 +95,54 @@ Op<TransactionResult> transact_by(Backend& backend, Transaction transaction,
                                 registry::transaction_of, book);
 }
 
+// Waits for a grant. A lease's time runs from its request, so one that the registry keeps is
+// requested again if the response was late. That renews it, or creates it anew.
+class GrantWaiter final : public registry::Waiter {
+ public:
+  struct Request {
+    LeaseInfo lease;
+    bool is_kept = false;
+    CallOptions call;
+    int repeats_left = 3;
+  };
+
+  static void send(const std::shared_ptr<Backend>& backend, const Request& request,
+                   Promise<LeaseInfo> promise) {
+    backend->submit({.body = registry::GrantLease{request.lease.id, request.lease.ttl}},
+                    request.call,
+                    std::make_unique<GrantWaiter>(backend, request, std::move(promise)), nullptr);
+  }
+
+  GrantWaiter(const std::shared_ptr<Backend>& backend, Request request, Promise<LeaseInfo> promise)
+      : backend_(backend),
+        request_(std::move(request)),
+        promise_(std::move(promise)),
+        sent_at_(backend->runtime_host().now()) {}
+
+  void answer(Result<KeyAnswer> granted) override {
+    if (!granted) return promise_.complete(std::move(granted).error());
+    const auto backend = request_.is_kept ? backend_.lock() : nullptr;
+    if (!backend) return promise_.complete(request_.lease);
+    const Duration taken = backend->runtime_host().now() - sent_at_;
+    Duration& timeout = request_.call.timeout;
+    const bool has_timeout = timeout > Duration::zero();
+    if (taken > request_.lease.ttl / 2 && request_.repeats_left > 0 &&
+        (!has_timeout || taken < timeout)) {
+      --request_.repeats_left;
+      if (has_timeout) timeout -= taken;
+      return send(backend, request_, std::move(promise_));
+    }
+    backend->keep(request_.lease.id, request_.lease.ttl, sent_at_);
+    promise_.complete(request_.lease);
+  }
+
+ private:
+  const std::weak_ptr<Backend> backend_;
+  Request request_;
+  Promise<LeaseInfo> promise_;
+  const Time sent_at_;
+};
+
 }  // namespace
 
 Result<Registry> Registry::open(Runtime& runtime, RegistryOptions options) {
@@ -187,14 +235,12 @@ Op<TransactionResult> Registry::transact(Transaction transaction, const KeyCallO
 Op<LeaseInfo> Registry::grant_lease(Duration ttl, bool is_kept, const CallOptions& options) {
   if (in_fork(backend_)) return Op<LeaseInfo>::ready(runtime::forked_error());
   if (auto problem = problem_of_ttl(ttl)) return Op<LeaseInfo>::ready(*std::move(problem));
-  const LeaseId lease = backend_->draw_lease();
-  auto granted = [weak = std::weak_ptr(backend_), lease, ttl, is_kept,
-                  sent_at = backend_->runtime_host().now()](const KeyAnswer&) -> Result<LeaseInfo> {
-    auto backend = weak.lock();
-    if (is_kept && backend) backend->keep(lease, ttl, sent_at);
-    return LeaseInfo{.id = lease, .ttl = ttl};
-  };
-  return ask<LeaseInfo>(*backend_, {.body = registry::GrantLease{lease, ttl}}, options, granted);
+  Promise<LeaseInfo> promise(backend_->runtime_host().delivery());
+  Op<LeaseInfo> op = promise.op();
+  const LeaseInfo lease{.id = backend_->draw_lease(), .ttl = ttl};
+  GrantWaiter::send(backend_, {.lease = lease, .is_kept = is_kept, .call = options},
+                    std::move(promise));
+  return op;
 }
 
 Op<std::vector<LeaseId>> Registry::keep_alive(std::vector<LeaseId> leases,

@@ -173,6 +173,8 @@ void Service::handle(Request request, Reply reply) {
     return reply(status_for(request.caller));
   }
   const bool is_about_keys = registry::is_about_keys(body) && parts_.keys != nullptr;
+  if (const auto led = is_about_keys ? parts_.keys->check_has_leader() : Result<void>(); !led)
+    return reply(wire::Failure{led.error()});
   const AnsweredBy part = request_kind_of(body, table_).answered_by;
   const bool is_about_log = part == AnsweredBy::log || part == AnsweredBy::audited_log;
   if (is_about_keys || is_about_log || body.is<wire::GetMetrics>()) {

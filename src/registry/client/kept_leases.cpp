@@ -7,7 +7,7 @@ namespace cluster::registry {
 void KeptLeases::keep(Time now, LeaseId lease, Duration ttl, Time sent_at) {
   Kept& kept = kept_[lease];
   kept.ttl = ttl;
-  kept.next = now + kept.interval();
+  kept.next = std::max(now, sent_at + kept.interval());
   kept.sure_until = sure_after(sent_at, ttl);
   next_renewal_ = std::min(next_renewal_, kept.next);
 }

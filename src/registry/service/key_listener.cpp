@@ -17,12 +17,12 @@ constexpr std::uint32_t part_size_max = 4u << 20;
 }  // namespace
 
 KeyListener::KeyListener(runtime::Host& host, runtime::ListenerId listener,
-                         std::shared_ptr<KeyService::Core> keys, KeyDoorOptions options)
+                         const std::shared_ptr<KeyService::Core>& keys, KeyDoorOptions options)
     : host_(host),
       listener_(listener),
       options_(std::move(options)),
       logger_(host.logger().with_part("registry")),
-      service_(host, std::move(keys), options_.limits) {
+      service_(host, *keys->own_log, keys, options_.limits) {
   host_.transport().serve(listener_, runtime::Lane::admin, this);
 }
 

@@ -26,7 +26,7 @@ struct KeyDoorOptions {
 class KeyListener final : private runtime::SessionHandler {
  public:
   // Accepts sessions until it is destroyed.
-  KeyListener(runtime::Host&, runtime::ListenerId, std::shared_ptr<KeyService::Core>,
+  KeyListener(runtime::Host&, runtime::ListenerId, const std::shared_ptr<KeyService::Core>&,
               KeyDoorOptions);
   ~KeyListener() override;
   KeyListener(const KeyListener&) = delete;

@@ -60,8 +60,9 @@ bool is_about_keys(const wire::AdminBody& question) {
   return question.is<wire::AskKeys, wire::WatchKeys>();
 }
 
-KeyService::KeyService(runtime::Host& host, std::shared_ptr<Core> keys, KeyServiceLimits limits)
-    : host_(host), keys_(std::move(keys)), limits_(limits) {
+KeyService::KeyService(runtime::Host& host, const Log& log, std::shared_ptr<Core> keys,
+                       KeyServiceLimits limits)
+    : host_(host), log_(log), keys_(std::move(keys)), limits_(limits) {
   alarm_ = host_.make_alarm([this] { end_late_polls(); });
 }
 
@@ -71,6 +72,7 @@ KeyService::~KeyService() {
 
 void KeyService::answer(const wire::AdminBody& question, Done done) {
   ++asked_;
+  if (auto led = check_has_leader(); !led) return done(std::move(led).error());
   if (!has_room(done)) return;
   if (const auto* asked = question.get_if<wire::AskKeys>()) {
     return ask(*asked, std::move(done));
@@ -79,6 +81,15 @@ void KeyService::answer(const wire::AdminBody& question, Done done) {
     return watch(*watched, std::move(done));
   }
   done(Error{Errc::invalid_argument, "this is no question about keys"});
+}
+
+Result<void> KeyService::check_has_leader() const {
+  if (log_.leadership().leader) return {};
+  const std::string reason = log_.health().reason;
+  return Error{Errc::no_leader,
+               "this member knows no leader; a majority of the members must be up" +
+                   (reason.empty() ? "" : " (" + reason + ")"),
+               Outcome::not_applied};
 }
 
 bool KeyService::has_room(const Done& done) {
@@ -255,6 +266,7 @@ void KeyService::end_late_polls() {
 
 // Confirms with a majority that nothing has happened before reporting it.
 void KeyService::confirm(WatchBatch nothing, const Done& done) {
+  if (auto led = check_has_leader(); !led) return done(std::move(led).error());
   read_state<Revision>(revision_of, {.timeout = answer_timeout})
       .then([done, nothing = std::move(nothing)](const Result<Revision>& known) {
         if (!known) return done(of_this_member(known.error()));

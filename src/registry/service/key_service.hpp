@@ -1,6 +1,6 @@
 // Answers clients' requests about users' keys (remote_keys.hpp) from a member's registry. Any
 // member can answer: the log forwards commands to its leader, and reads wait until this member is
-// up to date.
+// up to date. A member that knows no leader refuses at once, so that the client asks another.
 //
 // A request for changes is held until there are some. If its time passes without any, this member
 // first confirms that a majority still follows it, so that a disconnected member never reports
@@ -37,13 +37,16 @@ class KeyService {
   using Core = RegistryAccess::Core;
   using Done = std::function<void(Result<wire::AdminBody>)>;
 
-  KeyService(runtime::Host&, std::shared_ptr<Core>, KeyServiceLimits = {});
+  // The log must outlive this object.
+  KeyService(runtime::Host&, const Log&, std::shared_ptr<Core>, KeyServiceLimits = {});
   KeyService(const KeyService&) = delete;
   KeyService& operator=(const KeyService&) = delete;
   ~KeyService();  // Open requests are not answered.
 
   // `done` is called on the node thread, immediately or later.
   void answer(const wire::AdminBody& question, Done done);
+  // Fails with `no_leader` while this member would have to wait for one before it could answer.
+  Result<void> check_has_leader() const;
 
   Metrics metrics() const;
 
@@ -78,6 +81,7 @@ class KeyService {
   auto on_node(F f);
 
   runtime::Host& host_;
+  const Log& log_;
   const std::shared_ptr<Core> keys_;
   const KeyServiceLimits limits_;
   std::map<WatchId, Poll> polls_;

@@ -46,20 +46,15 @@ class ThreeMasters {
   }
   // Returns the answer of one particular master.
   Result<registry::KeyAnswer> ask_at(std::size_t i, const registry::KeyCommand& command) {
-    auto answer = admin::expect<wire::KeysAnswer>(
-        client_->ask_at(peers_[i].endpoint, wire::AskKeys{registry::encode(command)}, key_patience)
-            .get());
+    auto answer =
+        admin::expect<wire::KeysAnswer>(ask_led(i, wire::AskKeys{registry::encode(command)}));
     if (!answer) return std::move(answer).error();
     return registry::decode_answer(answer->answer.view()).value();
   }
   Result<registry::KeyNews> watch_at(std::size_t i, const registry::KeyWatchRequest& question,
                                      Duration wait) {
     auto answer = admin::expect<wire::KeyEvents>(
-        client_
-            ->ask_at(peers_[i].endpoint,
-                     wire::WatchKeys{.what = registry::encode(question), .wait = wait},
-                     key_patience)
-            .get());
+        ask_led(i, wire::WatchKeys{.what = registry::encode(question), .wait = wait}));
     if (!answer) return std::move(answer).error();
     return registry::decode_key_news(answer->batch.view());
   }
@@ -83,6 +78,15 @@ class ThreeMasters {
   }
 
  private:
+  // Repeats the request while that master knows no leader.
+  Result<wire::AdminBody> ask_led(std::size_t i, const wire::AdminBody& request) {
+    for (const Time end = own_.host().now() + key_patience;;) {
+      auto answer = client_->ask_at(peers_[i].endpoint, request, key_patience).get();
+      if (answer || answer.error().code != Errc::no_leader || own_.host().now() > end)
+        return answer;
+    }
+  }
+
   static Runtime make_runtime() {
     return Runtime::threads({.security = cluster::Insecure{}, .deliver_on_node_thread = true});
   }
