@@ -194,6 +194,29 @@ Bytes encode(const Table& table) {
   return bytes_of(out);
 }
 
+Bytes encode_provided(const std::vector<WorkSpec>& specs) {
+  ByteWriter out;
+  out.byte(version);
+  out.number(specs.size());
+  for (const WorkSpec& spec : specs) out.text(encode(spec).view());
+  return bytes_of(out);
+}
+
+Result<std::vector<WorkSpec>> decode_provided(ByteView bytes) {
+  return decode<std::vector<WorkSpec>>("a list of specifications", bytes, [](ByteReader& in) {
+    std::vector<WorkSpec> specs;
+    for (std::size_t left = in.count(); left > 0 && in.is_sound(); --left) {
+      auto spec = decode_spec(in.text());
+      if (spec) {
+        specs.push_back(*std::move(spec));
+      } else {
+        in.fail();
+      }
+    }
+    return specs;
+  });
+}
+
 Result<Table> decode_table(ByteView bytes) {
   return decode<Table>("a table of who has what", bytes, [](ByteReader& in) {
     Table table;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
@@ -14,11 +15,13 @@ Bytes encode(const Member&);
 Bytes encode(const WorkSpec&);
 // Says what is wrong with the specification; empty if it is valid.
 std::string problem_of(const WorkSpec&);
+Bytes encode_provided(const std::vector<WorkSpec>&);
 Bytes encode(const Table&);
 Bytes encode(const Report&);
 
 Result<Member> decode_member(ByteView);
 Result<WorkSpec> decode_spec(ByteView);
+Result<std::vector<WorkSpec>> decode_provided(ByteView);
 Result<Table> decode_table(ByteView);
 Result<Report> decode_report(ByteView);
 

@@ -55,6 +55,7 @@ class Keeper : public std::enable_shared_from_this<Keeper> {
     WorkHandlers handlers;
     std::optional<WorkSpec> declared;  // Set until the declaration is written.
     bool is_declaring = false;         // The declaration is being written.
+    bool is_superseded = false;        // The program has called `declare` since.
     Holder holder;
     std::map<std::uint32_t, std::shared_ptr<Instance>> instances;
     bool is_stale = true;  // The holder has not processed the current view.

@@ -14,12 +14,14 @@ namespace {
 constexpr std::size_t write_bytes_max = 700 << 10;
 constexpr std::size_t write_rows_max = 100;
 constexpr std::size_t kind_size_max = 256;
+constexpr std::size_t provided_specs_max = 100;
 
 class Batch {
  public:
   bool has_room_for(const Bytes& value) const {
     return writes_.then.empty() ||
-           (writes_.then.size() < write_rows_max && bytes_ + value.size() <= write_bytes_max);
+           (std::max(writes_.then.size(), writes_.when.size()) < write_rows_max &&
+            bytes_ + value.size() <= write_bytes_max);
   }
   void put(std::string key, Bytes value, LeaseId lease = {}) {
     bytes_ += value.size();
@@ -47,6 +49,47 @@ Result<void> check(const std::string& kind, const WorkSpec& spec) {
   std::string problem = problem_of(spec);
   if (!problem.empty()) return wrong(problem);
   return {};
+}
+
+// Returns `next`, in which the fields that are as in `previous` keep their `present` values.
+WorkSpec merge_specs(const WorkSpec& present, const WorkSpec& previous, const WorkSpec& next) {
+  WorkSpec merged = next;
+  const auto keep = [&](auto... fields) {
+    if (((previous.*fields == next.*fields) && ...)) ((merged.*fields = present.*fields), ...);
+  };
+  keep(&WorkSpec::count);
+  keep(&WorkSpec::per_member_max);
+  keep(&WorkSpec::spread_over);
+  keep(&WorkSpec::each);
+  keep(&WorkSpec::is_sticky);
+  keep(&WorkSpec::may_overlap);
+  keep(&WorkSpec::members_min);
+  keep(&WorkSpec::moves_max);
+  keep(&WorkSpec::retry_min, &WorkSpec::retry_max);  // These are valid only together.
+  keep(&WorkSpec::start_timeout);
+  keep(&WorkSpec::health_interval);
+  keep(&WorkSpec::health_timeout);
+  return merged;
+}
+
+// Returns the specification that the kind has after a copy has provided `spec`, if that is another.
+// Without a list of earlier ones, the present specification may be a later declaration.
+std::optional<WorkSpec> spec_after_provide(const KindView& kind, const WorkSpec& spec) {
+  if (!kind.spec_modified) return spec;
+  if (!kind.spec || kind.provided.empty() || std::ranges::count(kind.provided, spec) > 0)
+    return std::nullopt;
+  return merge_specs(*kind.spec, kind.provided.back(), spec);
+}
+
+// Returns the list of provided specifications with this one, if it lacks it.
+std::optional<std::vector<WorkSpec>> list_after_provide(const KindView& kind,
+                                                        const WorkSpec& spec) {
+  std::vector<WorkSpec> all = kind.provided;
+  const bool is_unreadable = all.empty() && kind.provided_modified;
+  if (is_unreadable || std::ranges::count(all, spec) > 0) return std::nullopt;
+  if (all.size() >= provided_specs_max) all.erase(all.begin());
+  all.push_back(spec);
+  return all;
 }
 
 }  // namespace
@@ -80,6 +123,10 @@ Op<Revision> Keeper::declare(const std::string& kind, const WorkSpec& spec,
                              const CallOptions& options) {
   auto checked = check(kind, spec);
   if (!checked) return Op<Revision>::ready(std::move(checked).error());
+  soon([this, kind] {
+    if (const auto offer = offers_.find(kind); offer != offers_.end())
+      offer->second.is_superseded = true;
+  });
   return registry_->put(spec_key(kind), encode(spec), {.space = options_.space, .call = options});
 }
 
@@ -218,16 +265,24 @@ void Keeper::write_own_rows() {
   const Member* known = view_.member(self_);
   const Member row = own_row();
   if (!known || *known != row) batch.put(member_key(self_), encode(row), self_);
+  const KindView nothing{};
   for (auto& [name, offer] : offers_) {
-    const KindView* kind = view_.kind(name);
     if (!offer.declared) continue;
-    if (kind && kind->spec == offer.declared) {
+    const KindView* found = view_.kind(name);
+    const KindView& kind = found ? *found : nothing;
+    auto spec = spec_after_provide(kind, *offer.declared);
+    if (offer.is_superseded && kind.spec_modified) spec.reset();
+    const auto list = list_after_provide(kind, *offer.declared);
+    if (!spec && !list) {
       offer.declared.reset();
       continue;
     }
-    Bytes value = encode(*offer.declared);
-    if (!batch.has_room_for(value)) break;
-    batch.put(spec_key(name), std::move(value));
+    Bytes listed = list ? encode_provided(*list) : Bytes();
+    if (!batch.has_room_for(listed)) break;
+    batch.expect(spec_key(name), kind.spec_modified);
+    batch.expect(provided_key(name), kind.provided_modified);
+    if (spec) batch.put(spec_key(name), encode(*spec));
+    if (list) batch.put(provided_key(name), std::move(listed));
     offer.is_declaring = true;
   }
   for (const auto& [name, offer] : offers_) {
@@ -274,13 +329,16 @@ void Keeper::write(Writer Keeper::*writer, Transaction rows) {
 void Keeper::on_written(Writer Keeper::*writer, const Result<TransactionResult>& done) {
   (this->*writer).is_busy = false;
   const bool is_done = done && done->succeeded;
-  if (is_done) (this->*writer).known_at = done->revision;
-  if (writer == &Keeper::own_writer_) {
+  const bool is_own = writer == &Keeper::own_writer_;
+  // If another copy has declared a kind first, the view shows that before the next attempt.
+  const bool is_settled = is_done || (done && is_own);
+  if (is_settled) (this->*writer).known_at = done->revision;
+  if (is_own) {
     for (auto& [kind, offer] : offers_) {
       if (std::exchange(offer.is_declaring, false) && is_done) offer.declared.reset();
     }
   }
-  if (is_done) return soon([] {});
+  if (is_settled) return soon([] {});
   // Another copy decided, or the log has no leader. Decide again from the then current state.
   if (writer == &Keeper::table_writer_) has_changed_ = true;
   if (!done && done.error().code == Errc::too_large) {

@@ -2,6 +2,7 @@
 //
 //   work/member/LEASE        a copy that takes part; goes with its lease, as its reports do
 //   work/spec/KIND           how much of a kind there is
+//   work/provided/KIND       the specifications that copies have provided, the newest last
 //   work/table/KIND          the owners of the pieces: written by the coordinator
 //   work/report/LEASE/KIND   what a copy has of a kind: written by that copy
 //

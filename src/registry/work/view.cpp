@@ -11,6 +11,7 @@ namespace {
 
 constexpr ByteView member_part = "member/";
 constexpr ByteView spec_part = "spec/";
+constexpr ByteView provided_part = "provided/";
 constexpr ByteView table_part = "table/";
 constexpr ByteView report_part = "report/";
 constexpr std::size_t lease_size = 16;
@@ -24,7 +25,7 @@ LeaseId lease_of(ByteView text) {
 
 // Identifies the row that a key refers to.
 struct Place {
-  enum class Of { nothing, member, spec, table, report } of = Of::nothing;
+  enum class Of { nothing, member, spec, provided, table, report } of = Of::nothing;
   LeaseId member;
   std::string kind;
 };
@@ -43,6 +44,7 @@ Place place_of(ByteView key) {
     return member ? Place{Place::Of::member, member, {}} : Place{};
   }
   if (take(spec_part)) return {Place::Of::spec, {}, std::string(key)};
+  if (take(provided_part)) return {Place::Of::provided, {}, std::string(key)};
   if (take(table_part)) return {Place::Of::table, {}, std::string(key)};
   if (!take(report_part) || key.size() <= lease_size || key[lease_size] != '/') return {};
   const LeaseId member = lease_of(key.substr(0, lease_size));
@@ -56,6 +58,9 @@ std::string member_key(LeaseId member) {
   return key_prefix + std::string(member_part) + hex_of(member.value());
 }
 std::string spec_key(const std::string& kind) { return key_prefix + std::string(spec_part) + kind; }
+std::string provided_key(const std::string& kind) {
+  return key_prefix + std::string(provided_part) + kind;
+}
 std::string table_key(const std::string& kind) {
   return key_prefix + std::string(table_part) + kind;
 }
@@ -96,6 +101,13 @@ void View::put(const KeyValue& row, const Logger& logger) {
     case Place::Of::spec: {
       KindView& kind = kinds_[place.kind];
       if (!take(decode_spec(row.value.view()), kind.spec)) kind.spec.reset();
+      kind.spec_modified = row.modified;
+      break;
+    }
+    case Place::Of::provided: {
+      KindView& kind = kinds_[place.kind];
+      if (!take(decode_provided(row.value.view()), kind.provided)) kind.provided.clear();
+      kind.provided_modified = row.modified;
       break;
     }
     case Place::Of::table: {
@@ -117,7 +129,14 @@ void View::erase(const std::string& key) {
   if (place.of == Place::Of::member) members_.erase(place.member);
   auto kind = kinds_.find(place.kind);
   if (kind == kinds_.end()) return;
-  if (place.of == Place::Of::spec) kind->second.spec.reset();
+  if (place.of == Place::Of::spec) {
+    kind->second.spec.reset();
+    kind->second.spec_modified = {};
+  }
+  if (place.of == Place::Of::provided) {
+    kind->second.provided.clear();
+    kind->second.provided_modified = {};
+  }
   if (place.of == Place::Of::report) kind->second.reports.erase(place.member);
   if (place.of == Place::Of::table) {
     kind->second.table = {};

@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "cluster/keys.hpp"
 #include "cluster/logger.hpp"
@@ -14,11 +15,15 @@ namespace cluster::work {
 inline constexpr const char* key_prefix = "work/";
 std::string member_key(LeaseId);
 std::string spec_key(const std::string& kind);
+std::string provided_key(const std::string& kind);
 std::string table_key(const std::string& kind);
 std::string report_key(LeaseId, const std::string& kind);
 
 struct KindView {
   std::optional<WorkSpec> spec;
+  Revision spec_modified;          // 0: there is no such row.
+  std::vector<WorkSpec> provided;  // Empty also if the row cannot be read.
+  Revision provided_modified;
   Table table;
   Revision table_modified;  // 0: there is no table.
   // A newer version wrote a row that this one cannot read, so this copy makes no decisions about

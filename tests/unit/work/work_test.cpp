@@ -196,6 +196,47 @@ TEST_CASE("how much there is can be changed while it runs", "[work]") {
   CHECK(copies.kinds.at(0).owner_of(7).state == State::waiting);
 }
 
+TEST_CASE("a copy that restarts undoes no later declaration", "[work]") {
+  Copies copies({.count = 12});
+  REQUIRE(copies.until_shares({4, 4, 4}));
+  const auto restart_with = [&](std::size_t copy, const WorkSpec& spec) {
+    copies.spec = spec;
+    copies.sim.restart(copy);
+    copies.sim.run_for(10s);
+    return copies.kinds.at(0).status().spec;
+  };
+  if (GENERATE(false, true)) {
+    REQUIRE(copies.sim.wait(copies.kinds.at(0).declare({.count = 24})));
+  } else {
+    REQUIRE(restart_with(2, {.count = 24}).count == 24);
+  }
+
+  CHECK(restart_with(1, {.count = 12}).count == 24);
+
+  CHECK(copies.until_shares({8, 8, 8}));
+}
+
+TEST_CASE("a new build changes only what it provides differently", "[work]") {
+  Copies copies({.count = 12});
+  REQUIRE(copies.until_shares({4, 4, 4}));
+  REQUIRE(copies.sim.wait(copies.kinds.at(0).declare({.count = 24})));
+
+  copies.spec = {.count = 12, .moves_max = 5};
+  copies.sim.restart(1);
+
+  REQUIRE(copies.until([&] { return copies.kinds.at(0).status().spec.moves_max == 5; }));
+  CHECK(copies.kinds.at(0).count() == 24);
+}
+
+TEST_CASE("a declaration right after the offer counts", "[work]") {
+  Copies copies({.count = 12});
+  copies.sim.run_for(Duration(GENERATE(0, 1000)));
+
+  REQUIRE(copies.sim.wait(copies.kinds.at(0).declare({.count = 24})));
+
+  CHECK(copies.until_shares({8, 8, 8}));
+}
+
 TEST_CASE("observers hear of all pieces, and then of each change", "[work]") {
   Copies copies({.count = 6});
   std::vector<std::size_t> told;
