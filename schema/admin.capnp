@@ -522,6 +522,7 @@ struct ChangeAgent {
     maintenance @4 :Registry.MaintenanceWindow;
     noMaintenance @5 :Void;
     labels @6 :Registry.AgentLabelChange;
+    goneWithVolumes @8 :Void;
   }
   drainSeconds @7 :UInt32;  # It fills the padding, so receipts keep their hashes.
 }

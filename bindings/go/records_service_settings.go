@@ -174,8 +174,8 @@ type ServiceSettings struct {
 	Notes map[string]string `json:"notes"`
 	// None: only the cluster's own clients reach it.
 	Expose *ExposeSettings `json:"expose"`
-	// For ordered services: "wait", or how long an instance waits for an agent that is away and has
-	// its volumes. After that it begins anew elsewhere. Nil: "wait".
+	// "wait", or how long an instance waits for an agent that is away and has its volumes. After that
+	// it starts elsewhere with empty ones. Nil: "wait".
 	VolumeLost *string `json:"volume_lost"`
 	// For ordered services: a drain moves instances to other machines together with their volumes.
 	VolumeMoves bool `json:"volume_moves"`

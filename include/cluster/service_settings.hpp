@@ -153,8 +153,8 @@ struct ServiceSettings {
   // Texts that the cluster only stores, such as the form in which another API defined the service.
   std::map<std::string, std::string> notes{};
   std::optional<ExposeSettings> expose{};  // None: only the cluster's own clients reach it.
-  // For ordered services: "wait", or how long an instance waits for an agent that is away and has
-  // its volumes. After that it begins anew elsewhere.
+  // "wait", or how long an instance waits for an agent that is away and has its volumes. After
+  // that it starts elsewhere with empty ones.
   std::string volume_lost = "wait";
   // For ordered services: a drain moves instances to other machines together with their volumes.
   bool volume_moves = false;

@@ -23,7 +23,7 @@ bool outdates_record(const ClusterState& state, const JobSpec& job, const Volume
 // Once the record has the dispute, that explains the wait.
 bool has_unrecorded_backups(const ClusterState& state, const VolumeReports& reports,
                             const JobSpec& job, std::uint32_t instance) {
-  if (job.service.empty() || !is_pinned(job) || registry::restored_at(state) == 0) return false;
+  if (job.service.empty() || registry::restored_at(state) == 0) return false;
   const auto recorded = documents::volumes.find(state, job.service);
   for (const std::string& volume : local_volumes_of(job, instance)) {
     const VolumeHome* home = find_home(recorded.or_empty(), instance, volume);
@@ -61,7 +61,7 @@ bool may_continue_volume(const ClusterState& state, const JobSpec& job, const Vo
 
 AgentId find_newer_generation(const ClusterState& state, const VolumeReports& reports,
                               const JobSpec& job, std::uint32_t instance) {
-  if (job.service.empty() || !is_pinned(job) || registry::restored_at(state) == 0) return {};
+  if (job.service.empty() || registry::restored_at(state) == 0) return {};
   const auto recorded = documents::volumes.find(state, job.service);
   const VolumeHome unknown;
   for (const std::string& volume : local_volumes_of(job, instance)) {
@@ -77,7 +77,7 @@ AgentId find_newer_generation(const ClusterState& state, const VolumeReports& re
 
 std::string why_volumes_are_unconfirmed(const ClusterState& state, const VolumeReports& reports,
                                         const JobSpec& job, std::uint32_t instance) {
-  if (!is_pinned(job) || local_volumes_of(job, instance).empty()) return {};
+  if (local_volumes_of(job, instance).empty()) return {};
   if (reports.are_awaited() || has_unconfirmed_home(state, job, instance))
     return "waits until the agents have reported their volumes to the restored masters; `cluster "
            "doctor` says how to go on without them";

@@ -178,7 +178,12 @@ std::string problem_of_ordered(const ServiceSettings& settings, const StageSpec&
       return "volume_moves is set, but only services with ordered = true move with their volumes";
     }
     if (settings.volume_lost == waits_for_volumes) return {};
-    return "volume_lost is set, but only services with ordered = true wait for their volumes";
+    if (std::ranges::none_of(stage.settings.volumes, is_lone))
+      return "volume_lost is set, but the instances have no persistent volume to which they write "
+             "alone";
+    if (stage.settings.colocate.empty()) return {};
+    return "volume_lost is set, but the members of a co-location group wait for their agent "
+           "together; leave one of the two out";
   }
   if (settings.deployment.kind == DeploymentKind::blue_green) {
     return "deployment.kind is \"blue_green\", but an ordered service replaces its instances one "

@@ -114,9 +114,22 @@ const VolumeMount* find_mount(const JobSpec& job, const VolumeHome& home) {
   return nullptr;
 }
 
-bool is_pinned(const JobSpec& job) {
-  const TaskSettings& settings = job.stages.front().settings;
-  return settings.ordered || settings.unreachable_max >= pinned_unreachable_max;
+std::string written_host_path(const TaskSettings& settings) {
+  // With `every_agent`, no instance replaces that of another agent.
+  const PlacementRule one_per_agent{.attribute = "agent", .rule = PlacementOperator::unique};
+  if (std::ranges::count(settings.placement, one_per_agent) > 0) return {};
+  for (const VolumeMount& mount : settings.volumes) {
+    if (mount.kind == VolumeKind::host && !mount.read_only && !mount.shared) return mount.source;
+  }
+  return {};
+}
+
+Duration unreachable_max_of(const JobSpec& job, std::size_t stage) {
+  const TaskSettings& settings = job.stages[stage].settings;
+  if (settings.unreachable_max > Duration::zero()) return settings.unreachable_max;
+  const bool has_own = !job.service.empty() && std::ranges::any_of(settings.volumes, is_lone);
+  return has_own || !written_host_path(settings).empty() ? pinned_unreachable_max
+                                                         : Duration::zero();
 }
 
 bool is_disputed(const VolumeHome& home) {

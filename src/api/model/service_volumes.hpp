@@ -26,7 +26,7 @@ namespace cluster {
 // an entry of the log. Ordered services have no more instances.
 inline constexpr std::uint32_t instances_with_homes_max = 1'000;
 
-// A service that waits this long for an unreachable agent waits for its volumes: see `is_pinned`.
+// The `unreachable_max` of a task that must not be replaced while its agent is away.
 inline constexpr Duration pinned_unreachable_max = std::chrono::hours(24 * 365);
 
 // A volume, and the agent that has it.
@@ -110,8 +110,11 @@ bool has_home_on(const ServiceVolumes&, const AgentId&);
 // Returns null if this version of the service does not write to the volume.
 const VolumeMount* find_mount(const JobSpec&, const VolumeHome&);
 
-// True if the instances wait for the agents with their volumes, instead of starting elsewhere.
-bool is_pinned(const JobSpec&);
+// Returns a path of its machine to which the task writes alone, or an empty text.
+std::string written_host_path(const TaskSettings&);
+// Returns how long a task of the stage runs on while its agent is unreachable. By default, that is
+// not limited if it can run nowhere else, or its replacement would be a second writer.
+Duration unreachable_max_of(const JobSpec&, std::size_t stage);
 // True if the recorded copy may not be the newest, so that no task may run on it.
 bool is_disputed(const VolumeHome&);
 // True if restored masters cannot tell yet whether the recorded copy is the newest. A task may go

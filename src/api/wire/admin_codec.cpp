@@ -58,6 +58,8 @@ void write_change(admin::ChangeAgent::Builder out, const ChangeAgentRequest& val
     out.setService(static_cast<schema::registry::AgentRecord::Service>(*service));
   } else if (std::holds_alternative<ChangeAgentRequest::Gone>(value.to)) {
     out.setGone();
+  } else if (std::holds_alternative<ChangeAgentRequest::GoneWithVolumes>(value.to)) {
+    out.setGoneWithVolumes();
   } else if (const auto* labels = std::get_if<AgentLabelChange>(&value.to)) {
     write_fields(out.initLabels(), *labels);
   } else if (const auto& window = std::get<ChangeAgentRequest::Window>(value.to)) {
@@ -77,6 +79,9 @@ ChangeAgentRequest read_change(Decoding& decoding, admin::ChangeAgent::Reader in
       request.to = read_enum(decoding, in.getService(), AgentRecord::Service::drained, "service");
       return request;
     case Wire::GONE: request.to = ChangeAgentRequest::Gone{}; return request;
+    case Wire::GONE_WITH_VOLUMES:
+      request.to = ChangeAgentRequest::GoneWithVolumes{};
+      return request;
     case Wire::MAINTENANCE:
       request.to =
           ChangeAgentRequest::Window(read_fields<MaintenanceWindow>(decoding, in.getMaintenance()));

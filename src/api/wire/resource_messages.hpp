@@ -33,13 +33,16 @@ struct GetRoles {
 };
 // The response is Done, once the change is made.
 struct ChangeAgentRequest {
-  struct Gone {
+  struct Gone {  // It is refused while the agent has volumes that work needs.
     friend bool operator==(const Gone&, const Gone&) = default;
+  };
+  struct GoneWithVolumes {  // Those volumes are given up.
+    friend bool operator==(const GoneWithVolumes&, const GoneWithVolumes&) = default;
   };
   using Window = std::optional<MaintenanceWindow>;  // None: removes the maintenance window.
 
   AgentId agent;
-  std::variant<AgentRecord::Service, Gone, Window, AgentLabelChange> to;
+  std::variant<AgentRecord::Service, Gone, Window, AgentLabelChange, GoneWithVolumes> to;
   std::uint32_t drain_seconds = 0;  // For a drain: tasks of batches may run for this long.
   CLUSTER_FIELDS(agent, to, drain_seconds)
   friend bool operator==(const ChangeAgentRequest&, const ChangeAgentRequest&) = default;

@@ -24,13 +24,10 @@ constexpr DocumentIndex<documents::volumes, home_agent_terms> volumes_by_agent{"
 VolumeHome relocated(VolumeHome home, const JobSpec& job) {
   if (!job.stages.front().settings.ordered) {
     // Other jobs may use the volume of this name on the new agent, so it is taken as it is.
-    if (!home.agent.empty()) {
-      home.note = "its data was left on agent " + home.agent + ", because that was not in service";
-    }
     // By its generation, restored masters recognize the volume as the successor.
     return {.instance = home.instance,
             .volume = home.volume,
-            .generation = is_pinned(job) ? highest_generation(home) + 1 : 0,
+            .generation = highest_generation(home) + 1,
             .note = home.note};
   }
   if (!find_mount(job, home)->csi.driver.empty()) {
@@ -117,12 +114,8 @@ std::string find_restored(const ClusterState& state, const JobSpec& job, std::ui
 
 }  // namespace
 
-bool must_return(const JobSpec& job, const AgentRecord* agent) {
-  if (agent != nullptr && agent->state == AgentRecord::State::gone) return false;
-  if (is_pinned(job)) return true;
-  return agent != nullptr && agent->state == AgentRecord::State::registered &&
-         agent->service == AgentRecord::Service::active &&
-         PlacementRules::why_never(job, 0, *agent).empty();
+bool must_return(const AgentRecord* agent) {
+  return agent == nullptr || agent->state != AgentRecord::State::gone;
 }
 
 Homes::Stored Homes::of(const std::string& service) const {
@@ -206,9 +199,8 @@ std::optional<AgentId> Homes::own_home_of(const JobSpec& job, std::uint32_t inst
     if (home == nullptr || home->agent.empty()) continue;
     const AgentId agent(home->agent);
     // If the agent is gone, the engine of services first looks for the volume on other agents.
-    if (has_identities() && is_pinned(job)) return agent;
-    if (evacuations_.keeps(agent, volume)) return agent;
-    return must_return(job, state_.find(agent)) ? std::optional(agent) : std::nullopt;
+    return has_identities() || must_return(state_.find(agent)) ? std::optional(agent)
+                                                               : std::nullopt;
   }
   return std::nullopt;
 }
@@ -216,8 +208,7 @@ std::optional<AgentId> Homes::own_home_of(const JobSpec& job, std::uint32_t inst
 const VolumeHome* Homes::find_blocking(const JobSpec& job, std::uint32_t instance) const {
   for (const std::string& volume : volumes_of(job, instance)) {
     const VolumeHome* home = find_home(of(job.service).volumes, instance, volume);
-    if (home == nullptr || (!home->must_stop && home->problem.empty())) continue;
-    if (is_pinned(job) || must_return(job, state_.find(AgentId(home->agent)))) return home;
+    if (home != nullptr && (home->must_stop || !home->problem.empty())) return home;
   }
   return nullptr;
 }

@@ -23,9 +23,9 @@
 
 namespace cluster::jobs {
 
-// True if an instance of this service runs nowhere else than on the agent with its volumes. Null:
-// the state does not know that agent any more.
-bool must_return(const JobSpec&, const AgentRecord*);
+// True if work waits for this agent when it has its volumes. Null: the state does not know the
+// agent any more.
+bool must_return(const AgentRecord*);
 
 class Homes {
  public:

@@ -81,7 +81,7 @@ std::vector<VolumeReservation> reservations_of(const ClusterState& state, const 
       if (!is_own || !counted.emplace(volume->volume, volume->agent).second) continue;
       one.resources += only_disk(Scalar::whole(volume->megabytes));
     }
-    if (demand.is_wanted && !used.empty() && must_return(*demand.job, agent)) {
+    if (demand.is_wanted && !used.empty()) {
       one.is_waiting = record.instances > 0;
       one.account = account_of(*demand.job, 0);
       one.account.role = role_of(demand.job->stages.front());

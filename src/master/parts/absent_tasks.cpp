@@ -22,19 +22,10 @@ bool is_worth_resuming(const TaskStatus& status) {
          (status.state == TaskState::lost && is_stopped_by_shutdown(status));
 }
 
-// True unless the instance may have got other volumes than those that this task writes to.
-bool has_its_volumes(const Parts& parts, const TaskRecord& task) {
-  const JobRecord* job = parts.state.find(task.job->job);
-  if (job == nullptr) return false;
-  const std::vector<std::string> names = volumes_of(job->spec, task.job->index);
-  if (names.empty()) return true;
-  // The controller of an ordered service, or a launch, may be assigning new ones right now.
-  if (is_pinned(job->spec) || parts.tasks.launches_count() > 0) return false;
-  const ServiceVolumes& volumes = registry::find_service_volumes(parts.state, job->spec.service);
-  return std::ranges::all_of(names, [&](const std::string& name) {
-    const VolumeHome* home = find_home(volumes, task.job->index, name);
-    return home != nullptr && home->agent == task.agent.value() && !home->must_stop;
-  });
+// The controller of its service may be giving such an instance other volumes right now.
+bool has_own_volumes(const ClusterState& state, const TaskRecord& task) {
+  const JobRecord* job = state.find(task.job->job);
+  return job == nullptr || !volumes_of(job->spec, task.job->index).empty();
 }
 
 }  // namespace
@@ -94,7 +85,7 @@ ResumeTasks tasks_to_resume(const Parts& parts, const wire::RegisterAgentRequest
     if (task.framework != jobs_framework() || !is_worth_resuming(task.status)) continue;
     // Open tasks are included, because their loss may be in progress.
     const TaskRecord* record = parts.state.find(TaskKey{task.framework, task.status.task});
-    if (record == nullptr || !record->job || !has_its_volumes(parts, *record)) continue;
+    if (record == nullptr || !record->job || has_own_volumes(parts.state, *record)) continue;
     command.tasks.push_back(task.status.task);
   }
   return command;

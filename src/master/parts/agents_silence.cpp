@@ -12,6 +12,7 @@
 #include "master/parts/activity.hpp"
 #include "master/parts/agents.hpp"
 #include "master/parts/sessions.hpp"
+#include "master/state/task_volumes.hpp"
 
 namespace cluster::master {
 namespace {
@@ -30,6 +31,13 @@ LossCause late_agent(const AgentId& id) {
 std::size_t count_tasks_on(const ClusterState& state, const AgentId& id) {
   const TasksOfAgent* its = state.tasks_of(id);
   return its == nullptr ? 0 : its->keys.size();
+}
+
+// True if the task's end would let another one write to its path of the host.
+bool blocks_second_writer(const ClusterState& state, const TaskRecord& task) {
+  const JobRecord* job = task.job ? state.find(task.job->job) : nullptr;
+  return job != nullptr && job->state == JobState::active && !job->is_stopped &&
+         !written_host_path(job->spec.stages[task.job->stage].settings).empty();
 }
 
 }  // namespace
@@ -162,8 +170,8 @@ void Agents::check_suspended(Timestamp at, Effects& effects) {
 }
 
 // Ends the tasks of unreachable agents whose `unreachable_max` is over; nobody waits for a task
-// that is to be killed anyway. Removes the agents later, one at a time, because their reservations
-// and volumes are lost with them.
+// that is to be killed anyway, except the next writer of its files. Removes the agents later, one
+// at a time, because their reservations and volumes are lost with them.
 void Agents::check_unreachable(Timestamp at, Effects& effects) {
   const auto& unreachable = parts_.state.unreachable_agents();
   for (const auto& [since, id] : unreachable) {
@@ -171,8 +179,9 @@ void Agents::check_unreachable(Timestamp at, Effects& effects) {
     if (is_coming_back) continue;
     const Duration away = parts_.absences.of(id, at.now);
     const auto is_lost = [&](const TaskRecord& task) {
-      if (task.kill_requested) return true;
-      return away >= task.details->unreachable_max && !(is_suspended_ && task.job);
+      if (task.kill_requested && !blocks_second_writer(parts_.state, task)) return true;
+      return away >= registry::unreachable_max_of(parts_.state, task) &&
+             !(is_suspended_ && task.job);
     };
     lose_tasks_if(at, parts_, id, late_agent(id), is_lost, effects);
   }

@@ -103,9 +103,10 @@ Bytes spec_with_claims(const ClusterState& state, const VolumeReports& reports,
 
 Duration unreachable_max_of(const ClusterState& state, const TaskSpec& task) {
   if (task.settings.unreachable_max > Duration::zero()) return task.settings.unreachable_max;
-  if (!task.job || std::ranges::none_of(task.settings.volumes, is_lone)) return {};
+  if (!task.job || task.settings.volumes.empty()) return {};
   const JobRecord* job = state.find(task.job->job);
-  return job != nullptr && is_pinned(job->spec) ? pinned_unreachable_max : Duration::zero();
+  return job == nullptr ? Duration::zero()
+                        : cluster::unreachable_max_of(job->spec, task.job->stage);
 }
 
 std::string problem_of_volume_operation(const VolumeReports& reports,

@@ -12,8 +12,7 @@ namespace cluster::master {
 // Returns the task's spec with its claims. They replace any that a framework has written itself.
 Bytes spec_with_claims(const ClusterState&, const VolumeReports&, const TaskRecord&);
 
-// Returns how long the task runs on while its agent is unreachable. An instance of an ordered
-// service can run nowhere else, so by default it is not given up.
+// Returns how long the task runs on while its agent is unreachable.
 Duration unreachable_max_of(const ClusterState&, const TaskSpec&);
 
 // Says why the agent's volume is not the one that this operation creates or destroys; empty if it

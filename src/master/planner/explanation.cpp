@@ -405,7 +405,7 @@ class Explainer {
         add_agents(job, stage, answer);
       }
     }
-    if (!reasons.empty() && !is_pinned(job.spec)) add_lost_tasks(job, answer);
+    if (!reasons.empty() && volumes_of(job.spec, 0).empty()) add_lost_tasks(job, answer);
     return ready;
   }
 
@@ -430,8 +430,13 @@ class Explainer {
                                  const TaskStatus& status) const {
     const std::string on = "on agent " + task.agent.value();
     if (!registered_.contains(task.agent)) {
-      return "may still run " + on + ", which is unreachable; it counts as lost " +
-             to_text(task.details->unreachable_max) + " after that";
+      const Duration most =
+          std::max(task.details->unreachable_max, unreachable_max_of(job.spec, task.job->stage));
+      return "may still run " + on + ", which is unreachable; " +
+             (most < pinned_unreachable_max
+                  ? "it counts as lost " + to_text(most) + " after that"
+                  : "it is replaced only after `cluster replace-machine " + task.agent.value() +
+                        "`");
     }
     if (const auto its = facts_.live.problems.find(task.agent); its != facts_.live.problems.end()) {
       for (const wire::AgentProblem& problem : its->second) {
@@ -481,22 +486,19 @@ class Explainer {
     for (const auto& [id, record] : facts_.state.agents) {
       if (id.value() == home->agent) agent = &record;
     }
-    if (!jobs::must_return(job.spec, agent)) return false;
+    if (!jobs::must_return(agent)) return false;
     const std::string name = "agent " + home->agent;
     if (agent == nullptr || agent->state != AgentRecord::State::registered) {
       add_once(answer.changes, "start " + name + " again");
-      if (home->csi.driver.empty()) {
-        add_once(
-            answer.changes,
-            "if its machine is lost for good, restore the last backup: `cluster replace-machine " +
-                home->agent + "`");
-      }
+      const bool is_local = home->csi.driver.empty();
+      add_once(answer.changes, "if its machine is lost for good, " +
+                                   std::string(is_local ? "restore the last backup"
+                                                        : "attach the volume elsewhere") +
+                                   ": `cluster replace-machine " + home->agent + "`");
+      if (!is_local) return true;
       add_once(answer.changes,
-               "if its machine is lost for good, let the instance " +
-                   std::string(home->csi.driver.empty() ? "begin with an empty volume"
-                                                        : "attach its volume elsewhere") +
-                   ": `cluster agents gone " + home->agent + "`");
-      if (!is_ordered || !home->csi.driver.empty()) return true;
+               "start without its data: `cluster volumes use " + home->volume + " --empty`");
+      if (!job.spec.stages.front().settings.colocate.empty()) return true;
       add_once(answer.changes,
                "let instances begin anew after some time: deploy the job file with volume_lost = "
                "\"30m\"");

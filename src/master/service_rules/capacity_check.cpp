@@ -82,7 +82,7 @@ class CapacityCheck {
       const ReplacedInstance& one = running_[i];
       const bool has_data =
           !volumes_of(*one.job, one.index).empty() && !volumes_of(next_, one.index).empty();
-      if (!has_data || !jobs::must_return(next_, one.agent)) {
+      if (!has_data || !jobs::must_return(one.agent)) {
         ++movable;
         continue;
       }

@@ -83,7 +83,8 @@ Result<JobSpec> with_image_mounts(const wire::DeployRequest& request,
   const bool joins_group = latest == nullptr || before.empty()
                                ? job.stages.front().instances <= 1 && !tasks.project.empty()
                                : latest->colocate == application_group;
-  if (joins_group && tasks.colocate.empty() && tasks.placement.empty())
+  if (joins_group && tasks.colocate.empty() && tasks.placement.empty() &&
+      !patience_for_volumes(request.settings))
     tasks.colocate = application_group;
   return job;
 }

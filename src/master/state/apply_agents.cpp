@@ -14,6 +14,7 @@
 #include "master/state/apply.hpp"
 #include "master/state/job_lookup.hpp"
 #include "master/state/registration.hpp"
+#include "master/state/task_volumes.hpp"
 
 namespace cluster {
 
@@ -129,7 +130,7 @@ void RegistryApply::lose_tasks(const AgentId& agent, const std::string& reason,
     if (phase(task) == TaskPhase::ended) continue;
     // The leader ends it when it has waited long enough for the agent.
     const bool may_return = state_.find(agent)->state == State::unreachable;
-    if (may_return && task.details->unreachable_max > Duration::zero()) continue;
+    if (may_return && registry::unreachable_max_of(state_, task) > Duration::zero()) continue;
     TaskStatus status{.state = TaskState::lost,
                       .sequence = task.status.sequence + registry::lost_sequence_step,
                       .reason = reason,

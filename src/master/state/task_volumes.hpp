@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/model/format.hpp"
 #include "api/model/service.hpp"
 #include "api/model/service_volumes.hpp"
 #include "cluster/task.hpp"
@@ -36,6 +37,15 @@ inline std::vector<std::string> roles_of_service(const ClusterState& state,
       roles.push_back(role_of(job->spec.stages.front()));
   }
   return roles;
+}
+
+// Returns how long the task runs on while its agent is unreachable. The record of one that an
+// earlier release has launched may lack the default for its volumes.
+inline Duration unreachable_max_of(const ClusterState& state, const TaskRecord& task) {
+  if (task.details->unreachable_max > Duration::zero()) return task.details->unreachable_max;
+  const JobRecord* job = task.job ? state.find(task.job->job) : nullptr;
+  if (job == nullptr || state.format() < format_of_safe_defaults) return {};
+  return cluster::unreachable_max_of(job->spec, task.job->stage);
 }
 
 struct OwnedVolume {

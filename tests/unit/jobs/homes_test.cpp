@@ -111,15 +111,13 @@ TEST_CASE("it is stored where a volume is before its instance starts", "[jobs]")
   CHECK(volumes->homes == std::vector<VolumeHome>{{0, "db.0.data", "a1"}, {1, "db.1.data", "a2"}});
 }
 
-TEST_CASE("only instances of ordered services wait for an agent that is away", "[jobs]") {
+TEST_CASE("an instance waits for the agent with its volume until that is gone", "[jobs]") {
   HomeWorld world;
-  const bool is_ordered = GENERATE(true, false);
-  world.deploy(1, is_ordered);
+  world.deploy(1, GENERATE(true, false));
   REQUIRE(world.place_on({"a1"}).size() == 1);
   world.apply(LoseAgent{.agent = AgentId("a1"), .reason = "agent_lost", .at = world.wall});
   const Places elsewhere{{"db.1.main.0.2", "a2"}};
-  CHECK(world.place_on({"a2"}) == (is_ordered ? Places() : elsewhere));
-  if (!is_ordered) return;
+  CHECK(world.place_on({"a2"}).empty());
   CHECK_THAT(world.why(), Contains("has been unreachable since 20"));
   world.apply(DeclareGone{.agent = AgentId("a1"), .reason = "burnt", .at = world.wall});
   CHECK(world.place_on({"a2"}) == elsewhere);

@@ -50,7 +50,7 @@ TEST_CASE_METHOD(ImageWorld, "an image's volume is added unless a mount contains
                    {.source = "/b", .target = "/srv/"}};
   CHECK(deploy_image(image_volumes_text({"store/", "/srv/www", "/srv2", "/sys/fs/cgroup"})) ==
         MountTargets{"/store", "/store/app.conf", "/srv/", "/srv2"});
-  CHECK(is_pinned(deployed().spec));
+  CHECK(unreachable_max_of(deployed().spec, 0) == pinned_unreachable_max);
 }
 
 TEST_CASE_METHOD(ImageWorld, "a failed look-up keeps the volumes and the version", "[services]") {

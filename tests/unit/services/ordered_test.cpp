@@ -105,15 +105,14 @@ TEST_CASE("members that need a quorum start together if they have data, or with 
   CHECK(world.running.size() == (has_data ? 3 : 4));
 }
 
-TEST_CASE("by default, only ordered instances run on while their agent is unreachable") {
+TEST_CASE("by default, instances with volumes run on while their agent is unreachable") {
   OrderedWorld world;
   JobSpec spec = world.database("one", 1);
-  const bool is_ordered = spec.stages.front().settings.ordered = GENERATE(true, false);
+  spec.stages.front().settings.ordered = GENERATE(true, false);
   REQUIRE(world.deploy(spec).empty());
   TaskSpec task = jobs::task_of(world.state.find(JobId("db.1"))->spec, {JobId("db.1"), 0, 0, 1});
 
-  CHECK(master::unreachable_max_of(world.state, task) ==
-        (is_ordered ? pinned_unreachable_max : Duration()));
+  CHECK(master::unreachable_max_of(world.state, task) == pinned_unreachable_max);
   task.settings.unreachable_max = milliseconds(5);
   CHECK(master::unreachable_max_of(world.state, task) == milliseconds(5));
 }
@@ -260,6 +259,56 @@ TEST_CASE("an instance whose agent is away delays no others, and begins anew whe
   world.run(40);
   CHECK(world.running_instances().contains(0) == begins_anew);
   CHECK(world.agent_of(0) != home);
+}
+
+TEST_CASE("without ordered, an instance also waits for its data, unless volume_lost ends that") {
+  OrderedWorld world;
+  const bool begins_anew = GENERATE(false, true);
+  JobSpec spec = world.database("one", 1);
+  spec.stages.front().settings.ordered = false;
+  REQUIRE(world.deploy(spec, {.volume_lost = begins_anew ? "5s" : "wait"}).empty());
+  world.run(40);
+  const std::string home = world.agent_of(0);
+
+  world.lose(home);
+
+  world.run(20);
+  CHECK(world.running_instances().empty());
+  world.run(60);
+  CHECK(world.running_instances().contains(0) == begins_anew);
+}
+
+TEST_CASE("without ordered, an instance waits for a drained agent, and returns to it") {
+  OrderedWorld world;
+  JobSpec spec = world.database("one", 1);
+  spec.stages.front().settings.ordered = false;
+  REQUIRE(world.deploy(spec).empty());
+  world.run(40);
+  const std::string home = world.agent_of(0);
+
+  world.drain(home);
+
+  world.run(40);
+  CHECK(world.running_instances().empty());
+  world.apply(SetService{AgentId(home), AgentRecord::Service::active, world.wall});
+  world.run(20);
+  CHECK(world.agent_of(0) == home);
+}
+
+TEST_CASE("a service keeps the instance whose volume its next version will use") {
+  OrderedWorld world;
+  JobSpec spec = world.database("one", 3);
+  spec.stages.front().settings.ordered = false;
+  REQUIRE(world.deploy(spec).empty());
+  world.run(40);
+  world.lose(world.agent_of(0));
+  world.run(20);
+
+  REQUIRE(world.scale(1).empty());
+
+  world.run(40);
+  CHECK(is_wanted(world.state.find(JobId("db.1"))->tasks.front()[0]));
+  CHECK(world.running_instances().empty());
 }
 
 TEST_CASE("an instance leaves a draining agent, and comes back to it") {

@@ -175,8 +175,8 @@ class ServiceSettings:
     notes: dict[str, str] = field(default_factory=dict)
     #: None: only the cluster's own clients reach it.
     expose: ExposeSettings | None = None
-    #: For ordered services: "wait", or how long an instance waits for an agent that is away and has
-    #: its volumes. After that it begins anew elsewhere.
+    #: "wait", or how long an instance waits for an agent that is away and has its volumes. After
+    #: that it starts elsewhere with empty ones.
     volume_lost: str = "wait"
     #: For ordered services: a drain moves instances to other machines together with their volumes.
     volume_moves: bool = False

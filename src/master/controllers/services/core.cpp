@@ -219,7 +219,8 @@ void ServiceCore::examine(Round& round) {
     remove(round);
     return;
   }
-  if (round.is_ordered && !round.are_homes_changing && give_up_homes(round)) return;
+  const bool has_homes = round.is_ordered || round.is_alone;
+  if (has_homes && !round.are_homes_changing && give_up_homes(round)) return;
   if (add_image_mounts(round) || follow_agents(round)) return;
   const bool is_active = is_deploying(round.service);
   if (is_active && (postpone_deployment(round) || check_deployment(round))) return;

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/model/service_volumes.hpp"
 #include "api/rules/placement_rules.hpp"
 
 namespace cluster::services {
@@ -134,10 +135,11 @@ std::vector<std::uint64_t> misfits_of(const JobSpec& job,
   return misfits;
 }
 
+bool has_numbered_data(const Instances& now) { return !volumes_of(now.job->spec, 0).empty(); }
+
 std::vector<const Instance*> departure_order(const ClusterState& state, const Instances& now) {
   Order order(state, now);
-  const auto& mounts = now.job->spec.stages.front().settings.volumes;
-  if (std::ranges::any_of(mounts, &VolumeMount::per_instance)) {
+  if (has_numbered_data(now)) {
     // The next version starts the lowest numbers, and must find the data that was in use.
     std::vector<const Instance*> all = order.instances();
     std::ranges::sort(all, std::ranges::greater(), &Instance::index);
@@ -177,7 +179,7 @@ SetInstances stop(const ClusterState& state, const Instances& now, const Choice&
     --surplus;
     return false;
   });
-  std::ranges::stable_sort(order, {}, &Instance::health);
+  if (!has_numbered_data(now)) std::ranges::stable_sort(order, {}, &Instance::health);
   std::uint32_t ready_left = choice.ready_max;
   for (const Instance* one : order) {
     if (chosen.size() == choice.count) break;

@@ -43,12 +43,12 @@ class InstanceVolumes {
   void reconcile() {
     for (VolumeHome& home : homes_) learn(home);
     for (VolumeHome& home : homes_) {
-      const bool has_one_place = is_local(home) && is_pinned(facts_.job);
+      const bool has_one_place = is_local(home);
       if (has_one_place) compare_copies(home);
       if (!has_one_place || !is_unconfirmed(home) || facts_.have_all_reported)
         home.forgotten_max = 0;
     }
-    const bool may_give_up = is_pinned(facts_.job) && std::ranges::none_of(homes_, is_disputed) &&
+    const bool may_give_up = std::ranges::none_of(homes_, is_disputed) &&
                              std::ranges::none_of(homes_, is_unconfirmed) &&
                              (!is_ordered_ || homes_.front().instance < facts_.instances);
     for (VolumeHome& home : homes_) {

@@ -82,8 +82,7 @@ bool find_instance(const ClusterState& state, LiveVolume& volume) {
     const std::string& service = use.job->spec.service;
     if (volume.service.empty()) volume.service = service;
     const std::vector<VolumeHome>& homes = registry::find_service_volumes(state, service).homes;
-    if (is_pinned(use.job->spec) && is_lone(*use.mount) &&
-        std::ranges::count(homes, volume.name, &VolumeHome::volume) > 0)
+    if (is_lone(*use.mount) && std::ranges::count(homes, volume.name, &VolumeHome::volume) > 0)
       ++absent_uses;
     for (const VolumeHome& home : homes) {
       if (home.volume != volume.name || home.agent != volume.agent.value()) continue;
