@@ -25,6 +25,10 @@ class ComposeTest(ComposeCase):
     def test_an_external_volume_outlasts_the_removal_of_all_volumes(self):
         db = self.server("echo a >> /a/f; echo b >> /b/f; : > /up; sleep 999", "test -e /up", volumes=["a:/a", "b:/b"])
         folder = self.write("kept", {"db": db}, volumes={"a": {"external": True}, "b": {}})
+        done = self.cluster("deploy", str(folder))
+        self.assertEqual(1, done.returncode)
+        self.assertIn("db needs the external volume a", done.stderr)
+        self.cluster("run", "--project", "kept", "--volume", "a:/v", "true", check=True)
         self.deploy(folder)
 
         program("projects", "remove", "--dir", self.cluster.directory, "--volumes", "kept", check=True)

@@ -133,15 +133,27 @@ class ComposeUpdatesTest(ImageServicesCase):
 
         self.assertRegex(done.stderr, "warning: .*pull_policy is always, but")
 
-    def test_an_unhealthy_version_is_reported_and_stays(self):
-        self.deploy("ill", {"web": {"image": self.image("plain"), "scale": 2}})
+    def test_an_unhealthy_version_fails_and_leaves_a_replica_running(self):
+        for project, fields in ("ill", {"scale": 2}), ("ill-data", {"scale": 2, "volumes": ["v:/v"]}), ("ill-one", {}):
+            with self.subTest(project):
+                self.deploy(project, {"web": {"image": self.image("plain")} | fields}, volumes={"v": {}})
+                before = set(self.running(project + "~web"))
 
+                done = self.deploy(project, {"web": {"image": self.image("sick", check=SICK)} | fields},
+                                   check=False, volumes={"v": {}})
+
+                self.assertEqual(1, done.returncode)
+                self.assertRegex(done.stderr, "web: failed: is unhealthy.*no database.*returns to version 1")
+                until(lambda: len(self.running(project + "~web.1")) == len(before), 30, "version 1 is back")
+                self.assertEqual(len(before) - 1, len(before & set(self.running(project + "~web"))))
+
+    def test_an_unhealthy_first_version_fails_and_can_be_repaired(self):
         for _ in range(2):
-            done = self.deploy("ill", {"web": {"image": self.image("sick", check=SICK), "scale": 2}})
+            done = self.deploy("first", {"web": {"image": self.image("sick", check=SICK)}}, check=False)
 
-            self.assertRegex(done.stderr, "warning: is unhealthy.*no database")
-            self.assertEqual(2, len(self.running("ill~web.2")))
-        self.cluster("restart", "--wait", "ill~web", check=True)
+            self.assertEqual(1, done.returncode)
+            self.assertEqual(1, len(self.running("first~web.1")))
+        self.deploy("first", {"web": {"image": self.image("plain")}})
 
     def test_a_version_that_cannot_be_launched_fails_early(self):
         good = {"image": self.image("plain"), "restart": "always"}

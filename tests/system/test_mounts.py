@@ -1,4 +1,5 @@
 """Mounts and built images of applications on a real cluster, in a network namespace of its own."""
+import hashlib
 import json
 import os
 import re
@@ -113,9 +114,9 @@ services:
   web: {{{COMMON}, volumes: ["./app.conf:/etc/app.conf:ro", "./html:/html", "./state:/state"]}}
 """)
         said = self.deploy("far")
-        for text in ("./app.conf is uploaded", "./html is uploaded; each task gets a copy", "./state becomes the volume"):
+        for text in ("./app.conf is uploaded", "./html becomes the volume", "./state becomes the volume"):
             self.assertIn(text, said)
-        self.inside("far~web", "cat /etc/app.conf > /state/x")
+        self.inside("far~web", "cat /etc/app.conf > /state/x; echo photo > /html/new; echo -n edited >> /html/index")
         before = self.tasks("far")
         self.deploy("far")
         self.assertEqual(self.tasks("far"), before)
@@ -123,7 +124,17 @@ services:
         self.write("far/state/stray", "")
         self.write("far/app.conf", "two")
         self.deploy("far")
-        self.assertEqual(self.inside("far~web", "cat /state/x /etc/app.conf /html/index"), "onetwopage")
+        self.assertEqual(self.inside("far~web", "cat /state/x /etc/app.conf /html/index /html/new"), "onetwopageeditedphoto")
+
+        self.write("far/html/index", "second")
+        self.assertIn("the files of ./html have changed", self.deploy("far", check=False))
+        compose = self.base / "far/compose.yaml"
+        compose.write_text(compose.read_text().replace(":/html", ":/html:ro"))
+        self.deploy("far")
+        self.assertEqual(self.inside("far~web", "cat /html/*"), "second")
+        compose.write_text(compose.read_text().replace("app.conf:ro", "app.conf"))
+        self.assertIn("web may write to the file ./app.conf", self.deploy("far", check=False))
+        compose.write_text(compose.read_text().replace(', "./html:/html:ro"', ""))
 
         self.doCleanups()
         volume = re.search(r"in the volume (\S+), but the cluster is local", self.deploy("far", check=False))[1]
@@ -131,6 +142,34 @@ services:
                    f'services:\n  web: {{{COMMON}, volumes: ["{volume}:/state"]}}\nvolumes:\n  {volume}:\n')
         self.deploy("far")
         self.assertEqual(self.inside("far~web", "cat /state/x"), "one")
+
+    @unittest.skipIf(os.environ.get("CLUSTER_HAS_ADAPTERS") == "0", "needs the importers")
+    def test_files_in_the_uploaded_copies_of_running_tasks_move_into_the_volume(self):
+        self.make_remote()
+        for name in ("code", "edited"):
+            self.write(f"moved/site/{name}", "old ")
+            os.utime(self.base / "moved/site" / name, (1, 1))
+        place = "mounts/site-" + hashlib.sha256(b"./site").hexdigest()[:6]
+        self.ok("projects", "create", "moved")
+        self.ok("deploy", "--wait", "--project", "moved", "-", input=json.dumps({
+            "name": "web", "kind": "service", "image": self.ok("build", "old", "image"), "deployment": {"healthy_for": "0s"},
+            "uploads": [f"{self.base}/moved/site:{place}"], "volumes": [{"kind": "sandbox", "source": place, "target": "/site"}]}))
+        self.inside("moved~web", "echo -n 'task ' > /site/edited; echo photo > /site/photo")
+        self.write("moved/site/code", "new ")
+        self.write("moved/compose.yaml", f'services:\n  web: {{{COMMON}, user: "7", volumes: ["./site:/site"]}}\n')
+
+        self.deploy("moved")
+
+        self.assertEqual(self.inside("moved~web", "echo more >> /site/photo; cat /site/*"), "new task photo\nmore")
+        self.assertIn("web: unchanged", self.deploy("moved"))
+
+    def test_a_volume_that_must_exist_is_not_created(self):
+        read = ("run", "--set", 'placement=["hostname is agent-1"]', "--set")
+        strict = 'volumes=[{"kind": "persistent", "source": "old", "target": "v", "must_exist": true}]'
+
+        self.assertIn("old must exist", self.cluster(*read, strict, "--", "true").stderr)
+        self.ok(*read, 'volumes=["old:v"]', "--", "true")
+        self.ok(*read, strict, "--", "true")
 
     @unittest.skipIf(os.environ.get("CLUSTER_HAS_ADAPTERS") == "0", "needs the importers")
     def test_a_bind_mount_never_becomes_a_volume_and_no_symlink_widens_it(self):

@@ -43,6 +43,10 @@ DIFFERENCES = {
         EXIT_CODE,
         "db: started-v2; seed: failed",
         "db: started-v2; seed: failed; exit 1"),
+    "unhealthy/deploy": Difference(
+        EXIT_CODE,
+        "client: started; web: started-v1",
+        "client: started; web: started-v1; exit 1"),
     "names/edit": Difference(
         LINKS,
         "live: stopping stopped started-v2; shop: stopping stopped started",

@@ -94,7 +94,7 @@ PROJECTS = [
     Project("unhealthy", {
         "web": EDITED | ALWAYS | {"healthcheck": {"test": "false", "interval": "2s", "retries": 2}},
         "client": after("web", "started"),
-    }, [DEPLOY, Step("ask", orders={"client": "ask web"}), *life("web")]),
+    }, [DEPLOY, Step("ask", orders={"client": "ask web"}), PURGE]),
     Project("names", {
         "live": EDITED | {"networks": {"front": {"aliases": ["db"]}}, "container_name": "broker"},
         "trial": {"networks": {"back": {"aliases": ["db"]}}},

@@ -38,8 +38,9 @@ Result<std::set<std::string>> declared_image_volumes(const ApplicationRun& run,
 // Returns the directory of this machine that the mount shows, or an empty text.
 std::string mounted_local_directory(const ApplicationSpec& spec, const TaskSettings& tasks,
                                     const VolumeMount& mount) {
-  const auto upload = std::ranges::find(tasks.uploads, mount.source, &Upload::path);
-  const bool is_upload = mount.kind == VolumeKind::sandbox && upload != tasks.uploads.end();
+  const std::string& place = mount.kind == VolumeKind::sandbox ? mount.source : mount.initial_files;
+  const auto upload = std::ranges::find(tasks.uploads, place, &Upload::path);
+  const bool is_upload = !place.empty() && upload != tasks.uploads.end();
   const std::string& path = is_upload ? upload->source : mount.source;
   const bool is_local = std::ranges::count(spec.local_paths, path) > 0;
   return is_local && transfers::is_local_directory(path) ? path : "";

@@ -175,7 +175,8 @@ class ApplicationRollout {
     const std::uint32_t version = followed_version(found->rows.front().record, deployment.version);
     progress.job = fmt::format("{}.{}", deployment.service, version);
     const std::vector<TaskInfo> tasks = observe(name);
-    if (auto checked = check_health(job.spec, tasks); !checked) return checked;
+    if (auto checked = check_health(job, found->rows.front().record, tasks); !checked)
+      return checked;
     if (step.outcome == DeploymentOutcome::reached)
       return finish_service(job, found->rows.front(), tasks);
     if (!is_deploying && progress.was_unhealthy &&
@@ -214,16 +215,30 @@ class ApplicationRollout {
     return {};
   }
 
-  Result<void> check_health(const JobSpec& spec, const std::vector<TaskInfo>& tasks) {
+  Result<void> check_health(const ApplicationJob& job, const ServiceRecord& service,
+                            const std::vector<TaskInfo>& tasks) {
     const auto sick = std::ranges::find_if(tasks, is_unhealthy_task);
     if (sick == tasks.end()) return {};
+    const JobSpec& spec = job.spec;
+    const DeploymentSettings& settings = spec.service_settings.deployment;
     std::string text = "is unhealthy: " + sick->message;
-    if (is_awaited(run_.spec, spec.name, DependencyCondition::healthy))
-      return Error{Errc::failed, text};
     if (spec.stages.front().settings.image_check.enabled)
       text += "; if the image's HEALTHCHECK does not suit this command, disable it";
-    if (!std::exchange(progress_[spec.name].was_unhealthy, true)) run_.warn(spec.name, text);
-    return {};
+    const bool ends_deployment = job.fails_early && !settings.accept_unhealthy;
+    if (!ends_deployment && !is_awaited(run_.spec, spec.name, DependencyCondition::healthy)) {
+      if (!std::exchange(progress_[spec.name].was_unhealthy, true)) run_.warn(spec.name, text);
+      return {};
+    }
+    // A first version stays, because nothing can take its place and it may still recover.
+    const bool is_update = is_deploying(service) && service.deployment->from != 0 &&
+                           service.deployment->state != DeploymentState::rolling_back &&
+                           progress_[spec.name].deployment.goal == DeploymentGoal::version;
+    if (ends_deployment && is_update) {
+      if (auto ended = abandon_deployment(client_, service, settings); !ended) return ended;
+      if (settings.rollback)
+        text += fmt::format("; the service returns to version {}", service.deployment->from);
+    }
+    return Error{Errc::failed, text};
   }
 
   // Ends the wait for a deployed service, unless another job waits for more.

@@ -3,6 +3,8 @@
 
 #include <functional>
 #include <map>
+#include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -12,6 +14,7 @@
 #include "api/model/image_pins.hpp"
 #include "client/call.hpp"
 #include "client/steps/step_runner.hpp"
+#include "client/teams/mounts/local_paths.hpp"
 #include "cluster/client.hpp"
 
 namespace cluster::calls {
@@ -43,9 +46,13 @@ struct ApplicationRun {
   std::set<std::string> foreign_jobs{};  // These have a note, but belong to other applications.
   std::vector<Error> problems{};         // The checks before the first build collect these.
   bool is_new_project = false;           // This call has created it, so it has no data.
-  bool lacks_secrets = false;            // The user has to set some in the project.
+  bool awaits_user = false;              // The user has to add secrets or volumes to the project.
   std::map<std::string, Result<JobSpec>> deployed_specs{};
-  std::map<std::string, ApplicationTag> tags{};  // By canonical name.
+  std::map<std::string, ApplicationTag> tags{};        // By canonical name.
+  std::optional<Result<VolumeList>> volumes{};         // The agents are asked only once.
+  std::map<std::string, std::string> initial_files{};  // Digests of directories, by their notes.
+  std::unique_ptr<transfers::ScratchDirectory> scratch =
+      std::make_unique<transfers::ScratchDirectory>();
 
   // Reads a service only once, so it suits only the steps before any job changes.
   Result<JobSpec> deployed_spec(const std::string& service);
@@ -98,6 +105,15 @@ Result<void> mount_covered_volumes(ApplicationRun&);
 // Removes the services that have such volumes, and deletes these. The jobs must have their notes.
 Result<void> renew_anonymous_volumes(ApplicationRun&);
 
+// mounted_volumes.cpp
+
+// Fails if the project lacks a volume with `must_exist`.
+Result<void> check_external_volumes(ApplicationRun&);
+// Fails if a local directory has changed since its volume began with its files.
+Result<void> check_initial_files(ApplicationRun&);
+// Adds what running tasks have written to their uploaded copies of such a directory.
+Result<void> provide_initial_files(ApplicationRun&);
+
 // project_stop.cpp and project_start.cpp
 
 // Stops these services in order.
@@ -127,7 +143,7 @@ Result<std::string> unchanged_batch(const ApplicationRun&, const ApplicationJob&
 Result<std::string> agent_without_feature(const ApplicationRun&, const std::string& feature);
 // While an agent does not support `file_owner`, no job gains it, and a warning says so.
 Result<void> withhold_file_owners(ApplicationRun&);
-// Under masters of release 1.0, leaves out `accept_unhealthy` with a warning.
+// Leaves out `in_place` until all masters know it.
 Result<void> adapt_to_earlier_masters(ApplicationRun&);
 // Fails if such masters would discard the files of a service that is only converted differently.
 Result<void> check_masters_keep_files(ApplicationRun&);

@@ -148,7 +148,7 @@ Result<void> check_external_secrets(ApplicationRun& run) {
       }
     }
   }
-  run.lacks_secrets = !problems.empty();
+  run.awaits_user |= !problems.empty();
   return join_problems(problems);
 }
 
@@ -291,7 +291,7 @@ void discard_new_project(ApplicationRun& run) {
 }
 
 Result<void> report_problems(ApplicationRun& run) {
-  if (!run.problems.empty() && run.is_new_project && !run.lacks_secrets) discard_new_project(run);
+  if (!run.problems.empty() && run.is_new_project && !run.awaits_user) discard_new_project(run);
   return join_problems(run.problems);
 }
 
@@ -360,6 +360,8 @@ Result<void> prepare_application(ApplicationRun& run) {
                                                                 collect<provide_application_mounts>,
                                                                 note_dependencies,
                                                                 select_requested_jobs,
+                                                                collect<check_external_volumes>,
+                                                                collect<check_initial_files>,
                                                                 withhold_file_owners,
                                                                 adapt_to_earlier_masters,
                                                                 collect<check_host_permission>,
@@ -375,6 +377,7 @@ Result<void> prepare_application(ApplicationRun& run) {
                                                                 mount_covered_volumes,
                                                                 check_unsaved_files,
                                                                 check_masters_keep_files,
+                                                                provide_initial_files,
                                                                 store_application_secrets,
                                                                 look_up_private_images,
                                                                 note_image_digests,

@@ -1,4 +1,5 @@
-// Lets an application be deployed while the cluster still has masters or agents of release 1.0.
+// Lets an application be deployed while the cluster still has masters or agents of earlier
+// releases.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -68,14 +69,14 @@ Result<void> withhold_file_owners(ApplicationRun& run) {
 
 Result<void> adapt_to_earlier_masters(ApplicationRun& run) {
   for (ApplicationJob& job : run.spec.jobs) {
-    bool& accepts = job.spec.service_settings.deployment.accept_unhealthy;
-    if (!accepts) continue;
-    const auto is_known = has_current_masters(run);
+    bool& in_place = job.spec.service_settings.deployment.in_place;
+    if (!in_place) continue;
+    wire::DeployRequest request;
+    request.settings.deployment.in_place = true;
+    const auto is_known = masters_know(run.call, std::move(request)).get();
     if (!is_known) return is_known.error();
     if (*is_known) break;
-    accepts = false;
-    run.warn(job.spec.name,
-             "fails its deployment if it is unhealthy, until all masters are upgraded");
+    in_place = false;
   }
   return {};
 }

@@ -200,8 +200,14 @@ TEST_CASE("a file of Docker Compose can ask for more than Docker's defaults", "[
   const ServiceSettings rolling =
       job("image: x, deploy: {update_config: {order: start-first}}").settings;
   CHECK(rolling.deployment.healthy_min == 100);
-  CHECK_FALSE(rolling.deployment.accept_unhealthy);
-  CHECK(job("image: x").settings.deployment.accept_unhealthy);
+  CHECK(job("image: x").settings.deployment ==
+        DeploymentSettings{.healthy_min = 0, .extra_max = 0, .failures_max = 7});
+  const DeploymentSettings replicas = job("image: x, scale: 3").settings.deployment;
+  CHECK(replicas ==
+        DeploymentSettings{.healthy_min = 66, .extra_max = 0, .failures_max = 7, .in_place = true});
+  CHECK(job("image: x, deploy: {mode: global}").settings.deployment.in_place);
+  CHECK_FALSE(job("image: x, deploy: {update_config: {failure_action: pause}}")
+                  .settings.deployment.rollback);
   CHECK(job("image: x, mem_limit: 1g, mem_reservation: 8m").job.stages.at(0).resources.mem() ==
         Scalar::whole(8));
   CHECK(job("image: 'oci:/x:1', pull_policy: never").keeps_image);

@@ -97,11 +97,6 @@ class DeploymentReader {
   void read_update(FieldReader<deploy_fields>& deploy) {
     FieldReader<update_fields> update(deploy, "update_config");
     DeploymentSettings& deployment = job_.settings.deployment;
-    if (update.is_missing()) {
-      deployment.healthy_min = deployment.extra_max = 0;
-      deployment.accept_unhealthy = project_.is_application;
-      return;
-    }
     const std::uint32_t parallel = update.whole("parallelism", 1, rules::instances_max);
     const std::uint32_t changed =
         parallel == 0 ? stage().instances : std::min(parallel, stage().instances);
@@ -109,7 +104,11 @@ class DeploymentReader {
     const bool starts_first = update.text("order") == "start-first";
     deployment.healthy_min = starts_first ? 100 : 100 - part;
     deployment.extra_max = starts_first ? part : 0;
-    deployment.rollback = update.text("failure_action", "pause") == "rollback";
+    // Replicas share their volumes, so a new one may run beside the old ones.
+    deployment.in_place =
+        !starts_first && parallel == 1 && (stage().instances > 1 || job_.settings.every_agent);
+    if (deployment.in_place && job_.settings.every_agent) deployment.healthy_min = 50;
+    deployment.rollback = update.text("failure_action", "rollback") == "rollback";
     const Duration monitor = duration_of(update, "monitor", {});
     if (monitor > Duration() && monitor < deployment.deadline) deployment.healthy_for = monitor;
   }

@@ -111,7 +111,7 @@ class StorageReader {
     mount.kind = VolumeKind::host;
     mount.source = project_.files.absolute(mount.source);
     mount.map_ids = true;
-    mount.keep = false;
+    mount.keep = mount.must_exist = false;
     mount.backup = {};
     if (is_relative) job_.local_paths.push_back(mount.source);
   }
@@ -123,14 +123,9 @@ class StorageReader {
     FieldReader<named_volume_fields> in(*found, pointer("/volumes", key), findings_);
     in.skip({"name", "external"});
     mount.source = external_name(*found, key);
-    mount.keep = is_external_object(*found);
+    mount.keep = mount.must_exist = is_external_object(*found);
     mount.backup = read_backup_policy(in, project_.backup);
     if (!mount.keep) project_.check_shared_name(in, "share data with others through a bind mount");
-    if (mount.keep) {
-      in.refuse("external",
-                "means the volume " + mount.source +
-                    " of this project, which starts empty; Docker's volumes are not used");
-    }
     if (in.text("driver", "local") != "local")
       in.fatal("driver", "is not supported; use a CSI volume in a job file");
     Texts options = in.map("driver_opts");

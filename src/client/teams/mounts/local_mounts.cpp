@@ -194,11 +194,15 @@ Result<std::vector<std::string>> resolve_local_mounts(
   }
   if (auto checked = join_problems(problems); !checked) return checked.error();
   std::set<std::string> volumes;
+  std::set<std::string> filled;
   for (const auto& [key, place] : project_notes) {
-    if (key.starts_with(mount_note_prefix) && place == "volume")
-      volumes.insert(key.substr(mount_note_prefix.size()));
+    if (!key.starts_with(mount_note_prefix) || place != "volume") continue;
+    const std::string path = key.substr(mount_note_prefix.size());
+    volumes.insert(path);
+    if (project_notes.contains(std::string(initial_files_note_prefix) + volume_named_after(path)))
+      filled.insert(path);
   }
-  auto notes = transfers::replace_local_mounts(jobs, mounts.directory, own, volumes);
+  auto notes = transfers::replace_local_mounts(jobs, mounts.directory, own, volumes, filled);
   if (!notes) return notes;
   for (const std::string& path : volumes)
     project_notes[std::string(mount_note_prefix) + path] = "volume";

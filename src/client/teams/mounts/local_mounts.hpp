@@ -15,6 +15,8 @@
 namespace cluster::calls {
 
 inline constexpr std::string_view mount_note_prefix = "application.mount.";
+// With a volume's name, it has the digest of the local files with which that volume has begun.
+inline constexpr std::string_view initial_files_note_prefix = "application.initial-files.";
 
 struct LocalMounts {
   std::string project{};

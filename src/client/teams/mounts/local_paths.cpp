@@ -1,13 +1,20 @@
 #include "client/teams/mounts/local_paths.hpp"
 
+#include <sys/stat.h>
+
 #include <algorithm>
-#include <array>
+#include <cerrno>
+#include <chrono>
+#include <cstdlib>
 #include <filesystem>
 #include <map>
-#include <string_view>
 
 #include "api/model/colocation.hpp"
+#include "base/bytes/sha256.hpp"
 #include "base/files/host_paths.hpp"
+#include "base/files/own_tree.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/whole_file.hpp"
 #include "client/steps/problems.hpp"
 
 namespace cluster::transfers {
@@ -19,14 +26,7 @@ struct LocalMountUse {
   VolumeMount* mount;
 };
 
-bool has_name_of_data(const std::filesystem::path& path) {
-  constexpr std::array<std::string_view, 9> names{"db",  "database", "storage", "uploads", "media",
-                                                  "log", "logs",     "backup",  "backups"};
-  const std::string name = path.filename().string();
-  return name.ends_with("data") || std::ranges::count(names, name) > 0;
-}
-
-// Git needs a placeholder to keep an empty directory.
+// Git needs a placeholder to keep an empty directory. One that cannot be read may have files.
 bool has_own_files(const std::string& directory) {
   std::error_code error;
   for (std::filesystem::directory_iterator at(directory, error), last; !error && at != last;
@@ -34,18 +34,37 @@ bool has_own_files(const std::string& directory) {
     const std::string name = at->path().filename().string();
     if (name != ".gitkeep" && name != ".keep" && name != ".gitignore") return true;
   }
-  return false;
+  return error == std::errc::permission_denied;
 }
 
-bool is_data_mount(const LocalMountUse& use) {
-  const VolumeMount& mount = *use.mount;
-  return !mount.read_only &&
-         (mount.target.starts_with("/var/lib/") || has_name_of_data(mount.target));
+// Describes an entry of a directory without its times. The text is empty if it cannot be read.
+std::string contents_of_entry(const std::filesystem::path& path) {
+  std::error_code error;
+  const auto status = std::filesystem::symlink_status(path, error);
+  if (error) return {};
+  if (std::filesystem::is_symlink(status))
+    return "link " + std::filesystem::read_symlink(path, error).string();
+  if (!std::filesystem::is_regular_file(status)) return "directory";
+  const auto bytes = agentlib::read_file(path.string());
+  return bytes ? "file " + sha256_hex(*bytes) : "";
+}
+
+// Returns the relative paths of everything in a directory. Parents come first.
+Result<std::set<std::string>> entries_below(const std::string& directory) {
+  std::set<std::string> entries;
+  std::error_code error;
+  for (std::filesystem::recursive_directory_iterator at(directory, error), last;
+       !error && at != last; at.increment(error)) {
+    entries.insert(at->path().lexically_relative(directory).string());
+  }
+  if (error) return agentlib::system_error("read " + directory, error.value());
+  return entries;
 }
 
 // `shown` is the relative path. Returns what the user has to know.
 Result<std::string> replace_mounts_of(const std::string& path, const std::string& shown,
-                                      const std::vector<LocalMountUse>& uses, bool was_volume) {
+                                      const std::vector<LocalMountUse>& uses, bool was_volume,
+                                      bool was_filled) {
   std::error_code ignored;
   const auto status = std::filesystem::status(path, ignored);
   const bool is_missing = status.type() == std::filesystem::file_type::not_found;
@@ -60,34 +79,37 @@ Result<std::string> replace_mounts_of(const std::string& path, const std::string
   }
   const bool is_written =
       std::ranges::any_of(uses, [](const LocalMountUse& use) { return !use.mount->read_only; });
+  if (is_written && is_file) {
+    const auto writer =
+        std::ranges::find_if(uses, [](const LocalMountUse& use) { return !use.mount->read_only; });
+    return Error{Errc::invalid_argument,
+                 writer->job->name + " may write to the file " + shown +
+                     ", but a remote cluster cannot keep its changes; mount it with :ro to upload "
+                     "it, or mount its directory"};
+  }
   const bool has_files = is_file || has_own_files(path);
-  const bool is_volume =
-      was_volume ||
-      (is_written && !is_file &&
-       (!has_files || has_name_of_data(shown) || std::ranges::any_of(uses, is_data_mount)));
+  const bool is_volume = is_written || (was_volume && !(was_filled && has_files));
   const std::string name = volume_named_after(shown);
+  const Upload upload{.source = path, .path = upload_path_of_volume(name)};
   for (const auto& [job, settings, mount] : uses) {
     *mount = {.kind = is_volume ? VolumeKind::persistent : VolumeKind::sandbox,
-              .source = is_volume ? name : "mounts/" + name,
+              .source = is_volume ? name : upload.path,
               .target = mount->target,
-              .read_only = mount->read_only};
-    const Upload upload{.source = path, .path = mount->source};
+              .read_only = mount->read_only,
+              .initial_files = is_volume && has_files ? upload.path : ""};
     if (is_volume && job->service_settings.every_agent) {
       mount->shared = true;
     } else if (is_volume) {
       join_colocation_group(*settings, application_group);
-    } else if (has_files && std::ranges::count(settings->uploads, upload) == 0) {
-      settings->uploads.push_back(upload);
     }
+    if (has_files && std::ranges::count(settings->uploads, upload) == 0)
+      settings->uploads.push_back(upload);
   }
-  if (is_volume) {
-    return shown + (was_volume ? " stays" : " becomes") + " the volume " + name +
-           (has_files ? ", without its local files; copy them with `cluster cp`, or rename it "
-                        "and mount it read-only to upload it"
-                      : "");
-  }
-  return shown + " is uploaded" +
-         (is_written ? "; each task gets a copy, and its changes are not kept" : "");
+  if (!is_volume)
+    return shown + " is uploaded" +
+           (was_volume ? "; what tasks wrote stays in the volume " + name : "");
+  if (was_volume) return shown + " stays the volume " + name;
+  return shown + " becomes the volume " + name + (has_files ? ", which begins with its files" : "");
 }
 
 }  // namespace
@@ -95,7 +117,8 @@ Result<std::string> replace_mounts_of(const std::string& path, const std::string
 Result<std::vector<std::string>> replace_local_mounts(const std::vector<JobSpec*>& jobs,
                                                       const std::string& directory,
                                                       const std::vector<std::string>& paths,
-                                                      std::set<std::string>& volume_paths) {
+                                                      std::set<std::string>& volume_paths,
+                                                      const std::set<std::string>& filled_paths) {
   std::map<std::string, std::vector<LocalMountUse>> uses;
   for (JobSpec* job : jobs) {
     for (StageSpec& stage : job->stages) {
@@ -111,7 +134,8 @@ Result<std::vector<std::string>> replace_local_mounts(const std::vector<JobSpec*
   std::vector<Error> problems;
   for (const auto& [path, its] : uses) {
     const std::string shown = relative_mount_path(path, directory);
-    auto note = replace_mounts_of(path, shown, its, volume_paths.contains(shown));
+    auto note = replace_mounts_of(path, shown, its, volume_paths.contains(shown),
+                                  filled_paths.contains(shown));
     if (!note) {
       problems.push_back(note.error());
       continue;
@@ -126,6 +150,90 @@ Result<std::vector<std::string>> replace_local_mounts(const std::vector<JobSpec*
   }
   if (auto checked = calls::join_problems(problems); !checked) return checked.error();
   return notes;
+}
+
+std::string upload_path_of_volume(const std::string& volume) { return "mounts/" + volume; }
+
+Result<std::string> digest_of_directory(const std::string& path) {
+  const auto entries = entries_below(path);
+  if (!entries) return entries.error();
+  Sha256 sum;
+  for (const std::string& entry : *entries) {
+    const std::string contents = contents_of_entry(std::filesystem::path(path) / entry);
+    if (contents.empty()) return Error{Errc::failed, "cannot read " + path + "/" + entry};
+    sum.add(entry + '\0' + contents + '\0');
+  }
+  return sum.hex().substr(0, 32);
+}
+
+ScratchDirectory::~ScratchDirectory() {
+  if (!path_.empty()) agentlib::remove_own_tree(path_);
+}
+
+Result<std::string> ScratchDirectory::new_path() {
+  if (path_.empty()) {
+    std::error_code ignored;
+    std::string path = std::filesystem::temp_directory_path(ignored) / "cluster-mount-XXXXXX";
+    if (::mkdtemp(path.data()) == nullptr) return agentlib::system_error("create " + path, errno);
+    path_ = path;
+  }
+  return path_ + "/" + std::to_string(++count_);
+}
+
+Result<void> collect_written_files(const std::string& copy, const VolumeMount& mount,
+                                   const std::vector<VolumeMount>& all_mounts,
+                                   const std::string& local, WallTime launched_at,
+                                   WrittenFiles& written) {
+  std::vector<std::string> inner_targets;
+  for (const VolumeMount& other : all_mounts) {
+    if (other.target.size() > mount.target.size()) inner_targets.push_back(other.target);
+  }
+  const auto entries = entries_below(copy);
+  if (!entries) return entries.error();
+  const auto launch = std::chrono::floor<std::chrono::seconds>(launched_at.time_since_epoch());
+  for (const std::string& entry : *entries) {
+    if (agentlib::is_within_paths(std::filesystem::path(mount.target) / entry, inner_targets))
+      continue;
+    const std::string path = copy + "/" + entry;
+    const std::string contents = contents_of_entry(path);
+    struct stat info {};
+    if (contents.empty() || ::lstat(path.c_str(), &info) != 0)
+      return Error{Errc::failed, "cannot read " + entry};
+    // An uploaded file has its earlier time, so the local one may replace it.
+    const std::string own = local.empty() ? "" : contents_of_entry(local + "/" + entry);
+    if (own == contents || (!own.empty() && info.st_mtime < launch.count())) continue;
+    if (contents_of_entry(written.emplace(entry, path).first->second) != contents)
+      return Error{Errc::conflict, "another task has written a different " + entry};
+  }
+  return {};
+}
+
+Result<void> merge_written_files(const std::string& local, const WrittenFiles& written,
+                                 const std::string& merged) {
+  namespace fs = std::filesystem;
+  WrittenFiles all = written;
+  if (!local.empty()) {
+    const auto entries = entries_below(local);
+    if (!entries) return entries.error();
+    for (const std::string& entry : *entries) all.emplace(entry, local + "/" + entry);
+  }
+  std::error_code error;
+  fs::create_directory(merged, error);
+  std::set<fs::path> directories{fs::path()};
+  for (const auto& [entry, source] : all) {
+    const fs::path target = fs::path(merged) / entry;
+    // A link of a task must not lead a copy out of the directory.
+    if (!directories.contains(fs::path(entry).parent_path()))
+      return Error{Errc::conflict, "the directory of " + entry + " was replaced"};
+    if (!error && fs::is_directory(fs::symlink_status(source, error))) {
+      fs::create_directory(target, source, error);
+      directories.insert(entry);
+    } else if (!error) {
+      fs::copy(source, target, fs::copy_options::copy_symlinks, error);
+    }
+    if (error) return agentlib::system_error("copy " + entry, error.value());
+  }
+  return {};
 }
 
 std::string relative_mount_path(const std::string& path, const std::string& directory) {

@@ -1,6 +1,8 @@
 // Replaces bind mounts of an application's own files for agents that cannot see them.
 #pragma once
 
+#include <cstddef>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -10,14 +12,49 @@
 
 namespace cluster::transfers {
 
-// Turns each `host` mount within `paths` into an upload, or into a persistent volume if it is a
-// data directory. Volumes are named after their path relative to `directory`, so that every copy of
-// the application finds the same ones. The relative paths in `volume_paths` stay volumes whatever
-// they contain now, and new ones are added. Returns a sentence about each path.
+// Turns each `host` mount within `paths` into an upload if it is read-only, and otherwise into a
+// persistent volume that begins with the local files. Volumes are named after their path relative
+// to `directory`, so that every copy of the application finds the same ones.
+//
+// The relative paths in `volume_paths` stay volumes, and new ones are added. Those that are also in
+// `filled_paths` become uploads once they are read-only. Returns a sentence about each path.
 Result<std::vector<std::string>> replace_local_mounts(const std::vector<JobSpec*>&,
                                                       const std::string& directory,
                                                       const std::vector<std::string>& paths,
-                                                      std::set<std::string>& volume_paths);
+                                                      std::set<std::string>& volume_paths,
+                                                      const std::set<std::string>& filled_paths);
+
+// Returns the place in a sandbox for the local files of such a volume.
+std::string upload_path_of_volume(const std::string& volume);
+
+// Covers names, contents and links, and is the same in every checkout.
+Result<std::string> digest_of_directory(const std::string& path);
+
+// A private temporary directory, which is removed with this object.
+class ScratchDirectory {
+ public:
+  ScratchDirectory() = default;
+  ScratchDirectory(const ScratchDirectory&) = delete;
+  ScratchDirectory& operator=(const ScratchDirectory&) = delete;
+  ~ScratchDirectory();
+
+  Result<std::string> new_path();  // Nothing exists there yet.
+
+ private:
+  std::string path_;
+  std::size_t count_ = 0;
+};
+
+using WrittenFiles = std::map<std::string, std::string>;  // Saved copies, by relative path.
+
+// `copy` has what a task sees at `mount`. Adds its files that `local` lacks, and those that the
+// task has changed since `launched_at`. Fails if another task has written one of them differently.
+Result<void> collect_written_files(const std::string& copy, const VolumeMount& mount,
+                                   const std::vector<VolumeMount>& all_mounts,
+                                   const std::string& local, WallTime launched_at, WrittenFiles&);
+// Creates the directory `merged` from the files of `local`, which may be empty, and the written.
+Result<void> merge_written_files(const std::string& local, const WrittenFiles&,
+                                 const std::string& merged);
 
 // Returns "./data" or "../data".
 std::string relative_mount_path(const std::string& path, const std::string& directory);
