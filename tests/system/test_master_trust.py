@@ -2,6 +2,7 @@
 import contextlib
 import http.client
 import os
+import pathlib
 import select
 import socket
 import socketserver
@@ -152,6 +153,38 @@ class MasterTrustTest(unittest.TestCase):
 
         self.assertIn(b"a-folder", proxy.received)
         self.assertNotRegex(proxy.received, rb"own(-\d+){4}")
+
+    def test_a_new_key_is_not_used_until_all_masters_have_it(self) -> None:
+        cluster = self.start("3")
+        leader = cluster.leader()
+        files = {}
+        for name, daemon in cluster.daemons().items():
+            if name.startswith("master"):
+                files[name] = pathlib.Path(daemon["arguments"][daemon["arguments"].index("--secrets-key") + 1])
+        old = files[leader].read_text()
+        for name in files:  # `up` gives all masters one file.
+            cluster.kill(name)
+            own = pathlib.Path(cluster.base, name + ".key")
+            own.write_text(old)
+            arguments = [str(own) if word == str(files[name]) else word for word in cluster.daemons()[name]["arguments"]]
+            self.own(subprocess.Popen([PROGRAM, *arguments], stderr=subprocess.DEVNULL))
+            files[name] = own
+        leader = cluster.leader()
+
+        def keys() -> set[str]:
+            return {row["key"] for row in cluster.json("secrets")}
+
+        cluster("secrets", "set", "first", input="value", check=True)
+        before = keys()
+        files[leader].write_text("ab" * 32 + "\n" + old)
+        self.assertIn("is not known to be on master", cluster("secrets", "reseal").stderr)
+        cluster("secrets", "set", "second", input="value", check=True)
+        self.assertEqual(keys(), before)
+
+        for file in files.values():
+            file.write_text("ab" * 32 + "\n" + old)
+        cluster("secrets", "reseal", check=True)
+        self.assertEqual((len(keys()), keys() & before), (1, set()))
 
     def test_a_missing_key_is_reported_and_read_once_it_is_there(self):
         cluster = self.start("1")

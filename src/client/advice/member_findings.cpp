@@ -259,9 +259,10 @@ void look_at_running_member(const Evidence& seen, const SeenMember& member,
       fmt::format("{} lacks the key {} of stored secrets. While it leads, tasks with these secrets "
                   "cannot start.",
                   name, fmt::join(member.missing_keys, ", ")),
-      {advised(repair,
-               "Copy secrets.key into its directory of --certs, or to its --secrets-key FILE",
-               "It needs a restart only if it has neither option."),
+      {advised(
+           repair,
+           "Copy secrets.key into its directory pki, that of --certs, or to its --secrets-key FILE",
+           "It needs a restart only if it has none of these."),
        advised({}, "If the key is lost, set the secrets again: `cluster secrets` lists them")}));
 }
 

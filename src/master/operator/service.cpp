@@ -102,6 +102,8 @@ Service::Service(runtime::Host& host, runtime::ListenerId listener, ServiceParts
       log_requests_(parts_.log, parts_.registry, parts_.read_state),
       audit_(host, parts_.log, parts_.registry.state(), table_),
       peers_(host, options_.self, parts_.master.members(), options_.ping_interval),
+      shared_keys_(host, parts_.log, parts_.registry.state(), peers_, parts_.secrets.get(),
+                   options_.self, options_.ping_interval),
       handover_(host, parts_.log, parts_.master, parts_.registry.state(), peers_, table_.missing),
       changes_(host, parts_.registry, parts_.master, options_.cluster, parts_.count_service),
       instances_(host, parts_.log, parts_.registry, parts_.master),
@@ -196,6 +198,13 @@ void Service::handle(Request request, Reply reply) {
     if (!admitted) return refuse(request, admitted.error(), reply);
     if (const auto check = parts_.features.check_certificates) {
       if (auto fits = check(host_, request.body); !fits) return reply(wire::Failure{fits.error()});
+    }
+    if (!shared_keys_.check(request.body)) {
+      request.caller = sender;  // The request is admitted again after the wait.
+      return shared_keys_.after_reports([this, request, reply] {
+        const auto shared = shared_keys_.check(request.body);
+        shared ? handle(request, reply) : reply(wire::Failure{shared.error()});
+      });
     }
     const auto listeners = [this] {
       return OwnListeners{
@@ -329,6 +338,7 @@ wire::MasterStatus Service::status_for(const Caller& sender) {
     status.is_disk_full = failure->code == Errc::disk_full;
   }
   status.is_https = is_https_;
+  if (parts_.secrets) status.secrets_keys = parts_.secrets->key_names();
   status.now = host_.wall_now();
   status.missing_features = handover_.missing();
   if (apis_) status.apis = apis_();

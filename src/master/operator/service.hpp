@@ -35,6 +35,7 @@
 #include "master/operator/queries/waiting_scope.hpp"
 #include "master/operator/request.hpp"
 #include "master/operator/request_listener.hpp"
+#include "master/operator/shared_keys.hpp"
 #include "master/replica/driver.hpp"
 #include "master/state/share_ledger.hpp"
 #include "runtime/host.hpp"
@@ -187,6 +188,7 @@ class Service {
   AuditWriter audit_;
   std::uint64_t denied_ = 0;  // Requests whose senders lacked a right.
   PeerWatch peers_;
+  SharedKeys shared_keys_;
   FeatureHandover handover_;
   Changes changes_;
   Instances instances_;

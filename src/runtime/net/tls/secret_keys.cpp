@@ -88,7 +88,9 @@ class SecretKeys final : public SecretBox {
       return Error{Errc::failed, "the leading master has no key for secrets; copy it to " + path_ +
                                      ", or start all masters with --secrets-key FILE"};
     }
-    const SecretKey& key = keys_.front();
+    const SecretKey& key = *std::find_if(keys_.begin(), keys_.end() - 1, [&](const SecretKey& one) {
+      return !is_usable_ || is_usable_(one.name);
+    });
     OpensslUse use;
     if (!use) return Error{Errc::closed, "the process is exiting"};
     std::string data(nonce_size + value.size() + tag_size, '\0');
@@ -148,6 +150,17 @@ class SecretKeys final : public SecretBox {
     return Bytes(std::move(value));
   }
 
+  // The file counts, because a key that is only in memory does not outlast the process.
+  std::vector<std::string> key_names() override {
+    std::vector<std::string> names;
+    if (auto keys = read_keys(path_)) {
+      for (SecretKey& key : *keys) names.push_back(std::move(key.name));
+    }
+    return names;
+  }
+
+  void limit_keys(const IsUsable& is_usable) override { is_usable_ = is_usable; }
+
  private:
   const SecretKey* find(const std::string& name) const {
     for (const SecretKey& key : keys_) {
@@ -158,6 +171,7 @@ class SecretKeys final : public SecretBox {
 
   const std::string path_;
   std::vector<SecretKey> keys_;  // The newest first.
+  IsUsable is_usable_;
 };
 
 }  // namespace

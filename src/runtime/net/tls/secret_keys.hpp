@@ -1,8 +1,8 @@
 // The keys with which masters encrypt secrets, from a file that all masters have.
 //
-// Each line of the file is a key of 64 hexadecimal digits. The first encrypts; all of them decrypt,
-// so a new key is put before the old one until no secret needs the old one. The file is read again
-// when a secret is stored, and when one needs a key that is not known yet.
+// Each line of the file is a key of 64 hexadecimal digits. The first usable one encrypts; all of
+// them decrypt, so a new key is put before the old one until no secret needs the old one. The file
+// is read again when a secret is stored, and when one needs a key that is not known yet.
 //
 // A value is encrypted with AES-256-GCM: 12 bytes nonce, the encrypted value, 16 bytes tag. The tag
 // covers the secret's name too, so a value cannot be moved to another name.
