@@ -894,6 +894,7 @@ struct AdminMessage {
     getSummary @203 :GetSummary;
     taskPage @204 :TaskPage;
     summary @205 :SummaryAnswer;
+    noteDownload @207 :Registry.NoteDownload;
   }
 }
 

@@ -180,6 +180,8 @@ struct JobTask {
   agent @9 :Text;              # This and the next since format 9.
   result @10 :Data;
   earlier @11 :List(Text);     # Since format 12: agents that still have copies.
+  digest @12 :UInt64;          # This and the next since format 13.
+  isOutdated @13 :Bool;
 
   enum State {
     waiting @0;
@@ -197,6 +199,7 @@ struct StageRecord {
   abortRank @4 :UInt32;
   abortReason @5 :Text;
   cause @6 :Cause;  # Since format 12.
+  isDownloaded @7 :Bool;  # Since format 13.
 
   enum Cause {
     none @0;
@@ -240,6 +243,7 @@ struct JobRecord {
   isStopped @14 :Bool;            # Since format 12.
   isSkipped @15 :Bool;            # Since format 12.
   hasSafeDefaults @16 :Bool;      # Since format 13.
+  images @17 :List(Spec.Label);   # Since format 13.
 
   struct Failure {
     task @0 :Text;
@@ -515,6 +519,21 @@ struct PaceJob {
   }
 }
 
+struct ReportImages {
+  task @0 :Text;
+  images @1 :List(Spec.Label);
+}
+
+struct DownloadedStage {
+  stage @0 :UInt32;
+  endedAt @1 :Int64;
+}
+
+struct NoteDownload {
+  job @0 :Text;
+  stages @1 :List(DownloadedStage);
+}
+
 struct LabelAgent {
   agent @0 :Text;
   change @1 :AgentLabelChange;
@@ -705,6 +724,8 @@ struct Command {
     rerunJob @45 :RerunJob;
     paceJob @46 :PaceJob;
     moveJobFiles @47 :MoveJobFiles;
+    reportImages @48 :ReportImages;
+    noteDownload @49 :NoteDownload;
   }
 }
 

@@ -144,6 +144,7 @@ struct TaskStatus {               # v1 TaskStatus
   data @10 :Data;                 # data = 3
   totals @11 :TaskTotals;         # ours
   oomKills @12 :UInt32;           # ours
+  digests @13 :Data;              # ours: src/api/model/task_digests.hpp
 }
 
 struct AgentProblem {             # ours

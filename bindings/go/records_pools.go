@@ -34,8 +34,8 @@ type PoolSpec struct {
 	IdleMax *time.Duration `json:"idle_max"`
 	// A machine that takes longer is deleted. Nil: 600 s.
 	JoinTimeout *time.Duration `json:"join_timeout"`
-	// How long the files of an ended batch keep their machine if no other agent can take them. Nil:
-	// 3600 s.
+	// Limits how long the files of an ended batch keep their machine if no other agent can take them.
+	// By default, outputs keep it until they are downloaded or their job expires.
 	KeepOutputs *time.Duration `json:"keep_outputs"`
 	// False: only empty machines are removed. Nil: true.
 	Consolidate *bool `json:"consolidate"`

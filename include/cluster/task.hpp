@@ -115,6 +115,7 @@ struct TaskStatus {
   // The task has survived so many OOM kills of its processes. The masters store no count for an
   // ended task; they record events.
   std::uint32_t oom_kills = 0;
+  Bytes digests{};  // Only for the masters: identifies the images and outputs of a job's task.
 
   TypedReason detail() const;  // Returns `reason` and `message` in a form for programs.
 

@@ -62,6 +62,7 @@ class AgentCore {
   void on_image_check(const TaskKey& key, const HealthCheck& check) {
     tasks_.on_image_check(key, check);
   }
+  void on_images(const TaskKey& key, const std::string& digests) { tasks_.on_images(key, digests); }
   void on_started(const Timestamp&, const TaskKey&, Effects&);
   // Says what a task that has not started is waiting for.
   void on_progress(const Timestamp&, const TaskKey&, const std::string& message, Effects&);

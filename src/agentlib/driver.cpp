@@ -139,6 +139,10 @@ void AgentDriver::on_oom_kills(const TaskKey& key, std::uint32_t count) {
   feed([&](const Timestamp& at, Effects& effects) { core_.on_oom_kills(at, key, count, effects); });
 }
 
+void AgentDriver::on_task_images(const TaskKey& key, const std::string& digests) {
+  feed([&](const Timestamp&, Effects&) { core_.on_images(key, digests); });
+}
+
 void AgentDriver::on_task_ports(const TaskKey& key, const std::string& ports) {
   feed([&](const Timestamp&, Effects&) { core_.on_extra_ports(key, ports); });
 }

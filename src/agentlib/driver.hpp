@@ -103,6 +103,7 @@ class AgentDriver final : public LaunchObserver, public ExecutorPort {
   void on_close(const Error& why);
   void on_registered();
   void on_image_check(const TaskKey& key, const HealthCheck& check) override;
+  void on_task_images(const TaskKey& key, const std::string& digests) override;
   void on_task_ports(const TaskKey& key, const std::string& ports) override;
   void on_task_started(const TaskKey& key) override;
   void on_task_progress(const TaskKey& key, const std::string& message) override;

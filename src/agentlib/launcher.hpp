@@ -24,6 +24,8 @@ class LaunchObserver {
   virtual void on_task_ports(const TaskKey&, const std::string& /*ports*/) {}
   // Gives the check of `TaskSettings::image_check`. Called before `on_task_started`.
   virtual void on_image_check(const TaskKey&, const HealthCheck&) {}
+  // Gives the encoded `TaskDigests` of a job's task with images. Called before `on_task_started`.
+  virtual void on_task_images(const TaskKey&, const std::string& /*digests*/) {}
   // Says what a task that has not started waits for: "pulling alpine:3, 40 of 61 MB". Called at
   // most every few seconds for each task.
   virtual void on_task_progress(const TaskKey&, const std::string& /*message*/) {}

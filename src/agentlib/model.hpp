@@ -63,6 +63,7 @@ struct TaskEnd {
   std::string data{};  // The result of a task of a job that has succeeded.
   WallTime at{};       // Set if it has ended while no agent ran.
   std::optional<TaskTotals> totals{};
+  std::uint64_t outputs_digest = 0;  // See `TaskDigests::outputs`.
   // Compares how the tasks ended. The time and totals differ from run to run.
   friend bool operator==(const TaskEnd& a, const TaskEnd& b) {
     return a.exit == b.exit && a.reason == b.reason && a.message == b.message && a.data == b.data;

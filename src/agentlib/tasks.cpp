@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agentlib/restart_rule.hpp"
+#include "api/model/task_digests.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/check.hpp"
 
@@ -309,6 +310,12 @@ void Tasks::on_extra_ports(const TaskKey& key, const std::string& ports) {
   known->second.row.status.data = Bytes(ByteView(ports));
 }
 
+void Tasks::on_images(const TaskKey& key, const std::string& digests) {
+  const auto known = tasks_.find(key);
+  if (known == tasks_.end() || is_terminal(known->second.row.status.state)) return;
+  known->second.row.status.digests = Bytes(ByteView(digests));
+}
+
 void Tasks::on_progress(const Timestamp& at, const TaskKey& key, const std::string& message,
                         Effects& effects, Told& told) {
   const auto known = tasks_.find(key);
@@ -349,6 +356,11 @@ void Tasks::on_ended(const Timestamp& at, const TaskKey& key, const TaskEnd& end
     status.message = describe(end);
   }
   status.data = state == TaskState::finished ? Bytes(ByteView(end.data)) : Bytes();
+  if (state == TaskState::finished && end.outputs_digest != 0) {
+    TaskDigests digests = decode_task_digests(status.digests.view());
+    digests.outputs = end.outputs_digest;
+    status.digests = Bytes(encode(digests));
+  }
   Timestamp ended = at;
   if (end.at != WallTime{}) ended.wall = std::min(std::max(end.at, status.at), at.wall);
   finish(ended, task, state, effects, told);

@@ -43,7 +43,8 @@ class Tasks {
   Result<void> launch(const Timestamp&, const TaskSpec&, bool ends_with_agent, Effects&, Told&);
   void kill(const Timestamp&, const TaskId&, std::optional<Duration> grace, Effects&, Told&);
   void on(const wire::AgentUpdateAck&, Effects&);
-  void on_image_check(const TaskKey&, const HealthCheck&);  // It applies from the next start on.
+  void on_images(const TaskKey&, const std::string& digests);  // The next status has them.
+  void on_image_check(const TaskKey&, const HealthCheck&);     // It applies from the next start on.
   void on_oom_kills(const Timestamp&, const TaskKey&, std::uint32_t count, Effects&, Told&);
   void on_extra_ports(const TaskKey&, const std::string& ports);  // The next update carries them.
   void on_started(const Timestamp&, const TaskKey&, Effects&, Told&);

@@ -26,9 +26,9 @@ struct MasterLimits {
   std::size_t sessions_max = 20'000;
   // Maximum size of a status's reason and message; longer ones are truncated.
   std::size_t status_text_max = 4u << 10;
-  // Maximum size of the data in a task's last status; more is dropped, because the state keeps it
-  // until the framework has acknowledged the end.
-  std::size_t status_data_max = 256u << 10;
+  // Maximum size of the data in a task's last status, which must fit an entry of the log. A task
+  // with more has failed.
+  std::size_t status_data_max = 960u << 10;
   std::size_t offers_max = 10'000;    // Outstanding offers of one framework.
   std::size_t launches_max = 10'000;  // Uncommitted launches of one framework.
   std::size_t task_steps_max = 16;    // Stored status changes of a living task.

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -36,8 +37,9 @@ struct PoolSpec {
   std::map<std::string, std::string> settings{};    // The provider gets these. They are not secret.
   Duration idle_max = std::chrono::minutes(2);  // A machine is removed if it is spare for so long.
   Duration join_timeout = std::chrono::minutes(10);  // A machine that takes longer is deleted.
-  // How long the files of an ended batch keep their machine if no other agent can take them.
-  Duration keep_outputs = std::chrono::hours(1);
+  // Limits how long the files of an ended batch keep their machine if no other agent can take them.
+  // By default, outputs keep it until they are downloaded or their job expires.
+  std::optional<Duration> keep_outputs{};
   bool consolidate = true;      // False: only empty machines are removed.
   bool keep_host_paths = true;  // False: files in host paths are deleted with a spare machine.
 

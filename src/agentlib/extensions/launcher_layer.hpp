@@ -53,6 +53,9 @@ class LauncherLayer : public Launcher, protected LaunchObserver {
   void on_image_check(const TaskKey& key, const HealthCheck& check) override {
     observer_->on_image_check(key, check);
   }
+  void on_task_images(const TaskKey& key, const std::string& digests) override {
+    observer_->on_task_images(key, digests);
+  }
   void on_task_ports(const TaskKey& key, const std::string& ports) override {
     observer_->on_task_ports(key, ports);
   }

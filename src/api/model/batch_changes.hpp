@@ -1,7 +1,8 @@
-// The commands that correct a batch or change its pace, since format 12 of the state.
+// The commands that change a batch after its submission, since format 12 of the state.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -43,5 +44,29 @@ struct PaceJob {
   friend bool operator==(const PaceJob&, const PaceJob&) = default;
 };
 constexpr PaceJob::Action last_value(PaceJob::Action) { return PaceJob::Action::throttle; }
+
+// A running task has these digests for the names of its images. The first report pins them for its
+// batch, and a task with other ones starts again. Since format 13.
+struct ReportImages {
+  TaskId task;
+  std::map<std::string, std::string> images{};
+  CLUSTER_FIELDS(task, images)
+};
+
+struct DownloadedStage {
+  std::uint32_t stage = 0;
+  WallTime ended_at{};  // Tells which run of the stage has made the outputs.
+  CLUSTER_FIELDS(stage, ended_at)
+  friend bool operator==(const DownloadedStage&, const DownloadedStage&) = default;
+};
+
+// A user has a complete copy of the outputs of these stages, so that they need not keep the machine
+// of a pool. Since format 13.
+struct NoteDownload {
+  JobId job;
+  std::vector<DownloadedStage> stages{};
+  CLUSTER_FIELDS(job, stages)
+  friend bool operator==(const NoteDownload&, const NoteDownload&) = default;
+};
 
 }  // namespace cluster

@@ -335,7 +335,8 @@ struct Audited {
       F("resumeTasks", ResumeTasks), F("noChange", NoChange), F("recordEvents", RecordEvents), \
       F("stopTask", StopTask), F("explainLoss", ExplainLoss), F("labelAgent", LabelAgent),     \
       F("launchTasks", LaunchTasks), F("endTasks", EndTasks), F("rerunJob", RerunJob),         \
-      F("paceJob", PaceJob), F("moveJobFiles", MoveJobFiles)
+      F("paceJob", PaceJob), F("moveJobFiles", MoveJobFiles), F("reportImages", ReportImages), \
+      F("noteDownload", NoteDownload)
 
 #define CLUSTER_NAMED(name, Type) Named<name, Type>
 using ClusterCommands = NamedTypes<CLUSTER_COMMANDS(CLUSTER_NAMED)>;

@@ -23,6 +23,9 @@ struct StageOutput {
   Bytes result;   // The task wrote this to the file CLUSTER_RESULT.
   // The files have moved from these agents, which keep their copies. The latest is first.
   std::vector<AgentId> earlier{};  // Since format 12.
+  // Identifies the files and the result; 0: unknown. While lost outputs are computed again, it is
+  // that of the lost ones. Since format 13.
+  std::uint64_t digest = 0;
 
   friend bool operator==(const StageOutput&, const StageOutput&) = default;
 };
@@ -42,6 +45,8 @@ struct JobTask {
   enum class State : std::uint8_t { waiting = 0, launched = 1, succeeded = 2, failed = 3 };
 
   State state = State::waiting;
+  // The last launch had other inputs or images than the job has now, so its end does not count.
+  bool is_outdated = false;    // Since format 13.
   std::uint32_t attempt = 0;   // Number of the last launch; 0 before the first.
   std::uint32_t failures = 0;  // Ends that count towards `attempts_max`.
   // Ends that do not count: the agent died, drained or could not launch the task.

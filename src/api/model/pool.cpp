@@ -69,7 +69,7 @@ std::string problem_of(const PoolSpec& pool) {
   if (pool.idle_max < seconds(1) || pool.idle_max > year) return "idle_max: write 1s to 8760h";
   if (pool.join_timeout < seconds(1) || pool.join_timeout > std::chrono::days(1))
     return "join_timeout: write 1s to 24h";
-  if (pool.keep_outputs < seconds(0) || pool.keep_outputs > year)
+  if (pool.keep_outputs && (*pool.keep_outputs < seconds(0) || *pool.keep_outputs > year))
     return "keep_outputs: write 0s to 8760h";
   if (pool.types.empty() || pool.types.size() > pool_types_max)
     return "types: write 1 to 100 tables [[types]], each with name, resources and price";

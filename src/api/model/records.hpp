@@ -209,9 +209,10 @@ struct StageRecord {
   std::string abort_reason{};
   // It exists since format 12. Before that, a failure also failed the stages that had not begun.
   Cause cause = Cause::none;
+  bool is_downloaded = false;  // A user has a copy of all its outputs. Since format 13.
 
   CLUSTER_FIELDS(outcome, began_at, ended_at, abort | added_later, abort_rank, abort_reason,
-                 cause | added_later)
+                 cause | added_later, is_downloaded | added_later)
   friend bool operator==(const StageRecord&, const StageRecord&) = default;
 };
 constexpr StageRecord::Outcome last_value(StageRecord::Outcome) {
@@ -264,6 +265,8 @@ struct JobRecord {
   bool is_stopped = false;
   // Its `after_jobs` were not met. Its state is `failed`, which all clients know. Since format 12.
   bool is_skipped = false;
+  // A batch pins the digest with which each image has run first, by its name. Since format 13.
+  std::map<std::string, std::string> images{};
   // It was submitted with format 13 or later. Earlier jobs keep the behaviour that they began with.
   bool has_safe_defaults = false;
 

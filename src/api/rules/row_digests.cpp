@@ -216,6 +216,7 @@ Digest row_of(const JobRecord& job) {
   if (job.attempt_base > 0) hash.add(std::uint64_t{job.attempt_base});
   for (const FailedAttempt& failure : job.failures) hash.add(failure.task).add(failure.agent);
   if (job.ended_revision > 0) hash.add(job.ended_revision);
+  for (const auto& [image, digest] : job.images) hash.add(image).add(digest);
   return hash.finish();
 }
 
@@ -232,6 +233,8 @@ Digest row_of(const JobRecord& job, std::size_t stage, std::size_t index) {
   if (task.lost_runs > 0) hash.add(std::uint64_t{task.lost_runs});
   if (!is_wanted(task)) hash.add(true).add(task.retired_at);
   if (task.output) hash.add(task.output->agent).add(task.output->result.view());
+  if (task.output->digest != 0) hash.add(task.output->digest);
+  if (task.is_outdated) hash.add(std::string_view("outdated"));
   return hash.finish();
 }
 

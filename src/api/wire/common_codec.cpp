@@ -223,6 +223,7 @@ void write(spec::TaskStatus::Builder out, const TaskStatus& value) {
     totals.setCpuTime(to_wire(value.totals->cpu_time));
   }
   if (!value.data.empty()) out.setData(to_data(value.data.view()));
+  if (!value.digests.empty()) out.setDigests(to_data(value.digests.view()));
 }
 
 TaskStatus read(Decoding& decoding, spec::TaskStatus::Reader in, const TaskId& task,
@@ -238,6 +239,7 @@ TaskStatus read(Decoding& decoding, spec::TaskStatus::Reader in, const TaskId& t
                     .healthy = read_answer(in.getHealthy()),
                     .ready = read_answer(in.getReady()),
                     .oom_kills = in.getOomKills()};
+  if (in.hasDigests()) status.digests = from_data(in.getDigests());
   if (in.hasExit()) status.exit = read(decoding, in.getExit());
   if (in.hasTotals()) {
     status.totals = TaskTotals{in.getTotals().getMemoryPeakBytes(),

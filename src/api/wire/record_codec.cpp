@@ -19,7 +19,9 @@ void write_job_task(registry::JobTask::Builder out, const JobTask& value) {
   out.setEndedAt(to_wire(value.ended_at));
   out.setLostRuns(value.lost_runs);
   out.setRetiredAt(to_wire(value.retired_at));
+  out.setIsOutdated(value.is_outdated);
   if (!value.output) return;
+  out.setDigest(value.output->digest);
   out.setAgent(to_text(value.output->agent.value()));
   out.setResult(to_data(value.output->result.view()));
   if (value.output->earlier.empty()) return;
@@ -30,6 +32,7 @@ void write_job_task(registry::JobTask::Builder out, const JobTask& value) {
 
 JobTask read_job_task(Decoding& decoding, registry::JobTask::Reader in) {
   JobTask task{.state = read_enum(decoding, in.getState(), JobTask::State::failed, "state"),
+               .is_outdated = in.getIsOutdated(),
                .attempt = in.getAttempt(),
                .failures = in.getFailures(),
                .losses = in.getLosses(),
@@ -40,9 +43,10 @@ JobTask read_job_task(Decoding& decoding, registry::JobTask::Reader in) {
                .retired_at = read_wall_time(decoding, in.getRetiredAt()),
                .output = {}};
   if (in.hasExit()) task.exit = read(decoding, in.getExit());
-  if (in.hasAgent() || in.hasResult()) {
+  if (in.hasAgent() || in.hasResult() || in.getDigest() != 0) {
     StageOutput output{.agent = read_optional_id<AgentId>(decoding, in.getAgent(), "agent"),
-                       .result = from_data(in.getResult())};
+                       .result = from_data(in.getResult()),
+                       .digest = in.getDigest()};
     for (auto agent : in.getEarlier())
       output.earlier.push_back(read_id<AgentId>(decoding, agent, "agent"));
     task.output = std::move(output);
@@ -218,6 +222,14 @@ void write_job(registry::JobRecord::Builder out, const JobRecord& value, std::si
   out.setAttemptBase(value.attempt_base);
   out.setRetriedAt(to_wire(value.retried_at));
   out.setIsHeld(value.is_held);
+  if (!value.images.empty()) {
+    auto images = out.initImages(list_size(value.images));
+    unsigned next = 0;
+    for (const auto& [name, digest] : value.images) {
+      images[next].setKey(to_text(name));
+      images[next++].setValue(to_text(digest));
+    }
+  }
   if (value.waits_for.empty()) return;
   auto waits = out.initWaitsFor(list_size(value.waits_for));
   for (unsigned i = 0; i < waits.size(); ++i) waits.set(i, to_text(value.waits_for[i].value()));
@@ -245,6 +257,8 @@ JobRecord read(Decoding& decoding, registry::JobRecord::Reader in) {
   record.ended_revision = in.getEndedRevision();
   record.is_stopped = in.getIsStopped();
   record.is_skipped = in.getIsSkipped();
+  for (auto image : in.getImages())
+    record.images.emplace(from_text(image.getKey()), from_text(image.getValue()));
   record.has_safe_defaults = in.getHasSafeDefaults();
   for (auto job : in.getWaitsFor()) {
     record.waits_for.push_back(read_id<JobId>(decoding, job, "job"));

@@ -87,6 +87,11 @@ struct PaceJobRequest {
   CLUSTER_FIELDS(change)
   friend bool operator==(const PaceJobRequest&, const PaceJobRequest&) = default;
 };
+struct NoteDownloadRequest {
+  NoteDownload note;
+  CLUSTER_FIELDS(note)
+  friend bool operator==(const NoteDownloadRequest&, const NoteDownloadRequest&) = default;
+};
 struct SetJobNetwork {
   JobId job;
   std::string network;  // JSON: api/model/job_network.hpp
@@ -308,6 +313,14 @@ inline RequestDescriptor descriptor_of(const PaceJobRequest& request) {
           .routes = {"Jobs", routes}};
 }
 
+// The outputs may be deleted afterwards, so the permission to read them is not enough.
+inline RequestDescriptor descriptor_of(const NoteDownloadRequest&) {
+  return {.effect = changes_despite_migration(),
+          .permission = for_object(Right::run),
+          .format = 13,
+          .no_route = "only a client that has written the files knows that it has them"};
+}
+
 inline RequestDescriptor descriptor_of(const SetJobNetwork&) {
   static constexpr MethodRoute routes[] = {{.http = "POST jobs/{id}/network",
                                             .call = "change_job_network",
@@ -327,7 +340,7 @@ using TaskRequests =
                Named<"getChanges", GetChanges>, Named<"retryJob", RetryJobRequest>,
                Named<"setJobNetwork", SetJobNetwork>, Named<"searchJobs", SearchJobs>,
                Named<"rerunJob", RerunJobRequest>, Named<"paceJob", PaceJobRequest>,
-               Named<"abortJob", AbortJobRequest>>;
+               Named<"abortJob", AbortJobRequest>, Named<"noteDownload", NoteDownloadRequest>>;
 using TaskAnswers = NamedTypes<Named<"tasks", TaskRows>, Named<"job", JobAnswer>,
                                Named<"jobs", JobRows>, Named<"task", TaskAnswer>,
                                Named<"changes", ChangesAnswer>, Named<"foundJobs", FoundJobs>>;

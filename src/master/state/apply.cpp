@@ -345,6 +345,7 @@ void RegistryApply::end(const TaskKey& key, TaskEvent event, const TaskStatus& s
     row.status = status;
     row.status.task = row.key.task;
     row.status.agent = row.agent;
+    row.status.digests = Bytes();
     if (!has_format_8()) row.status.data = Bytes();
     if (state_.format_ < registry::format_of_task_totals) row.status.totals.reset();
     if (steps.empty()) return;
@@ -360,7 +361,7 @@ void RegistryApply::end(const TaskKey& key, TaskEvent event, const TaskStatus& s
   const AgentId agent = task.agent;
   tell(Kind::task_ended, task, std::move(account));
   record_end(task, task.status);
-  if (task.job) instance_ended(task);
+  if (task.job) instance_ended(task, status.digests);
   if (*next == TaskPhase::history) to_history(key);
   count_drained(agent, status.at);
 }

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "api/model/job_graph.hpp"
+#include "api/model/task_digests.hpp"
 #include "base/check.hpp"
 #include "master/state/cluster_state.hpp"
 #include "master/state/digest.hpp"
@@ -91,7 +92,7 @@ struct RegistryApply {
   // Jobs (apply_jobs.cpp).
   std::string problem_of_ref(const JobRef&) const;
   void instance_launched(const JobRef&, const TaskRecord&);
-  void instance_ended(const TaskRecord&);
+  void instance_ended(const TaskRecord&, const Bytes& digests);
   void change_instance(JobRecord& job, std::size_t stage, std::size_t index, auto body) {
     registry::subtract(state_.digest_, registry::row_of(job, stage, index));
     job.tasks[stage].change(index, body);
@@ -154,9 +155,17 @@ struct RegistryApply {
   void skip_attempts_if_restored(ClusterUid log);  // apply_recovery.cpp
   void skip_attempts_of_version(const JobId&);
 
-  // Lost outputs (apply_outputs.cpp).
+  // One input for all tasks of a batch (apply_outputs.cpp).
   // If the task has failed for lack of its inputs, lets their tasks run again and returns true.
   bool recompute_inputs(JobRecord&, const JobRef&, const TaskStatus&);
+  // Changes `status` if the end must not count as it is. Returns the `StageOutput::digest`.
+  std::uint64_t review_end(JobRecord&, const JobRef&, const TaskDigests&, bool is_active,
+                           TaskStatus& status);
+  std::string rerun_readers(JobRecord&, std::uint32_t stage);  // Returns why it cannot.
+  void reset_reader(JobRecord&, std::uint32_t stage);
+  // Returns false if the batch has pinned other digests.
+  bool pin_images(JobRecord&, std::uint32_t stage, const std::map<std::string, std::string>&);
+  void stop_outdated(JobRecord&, std::uint32_t stage, std::size_t index, std::string why);
 
   // Gangs (apply_gangs.cpp).
   // Records an end that aborts the run of a gang or follows such an end, and an unsuccessful end in

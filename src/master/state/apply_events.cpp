@@ -125,7 +125,7 @@ void RegistryApply::on(const StopTask& command) {
   const TaskRecord* task = state_.find(command.key);
   const bool is_first = task != nullptr && !task->kill_requested;
   on(KillTask{command.key});
-  if (!is_first || events_.front().kind == Kind::refused) return;
+  if (!is_first || events_.back().kind == Kind::refused) return;
   change(tables_.tasks, command.key, [&](TaskRecord& row) {
     StopCause cause = command.cause;
     for (std::string* text : {&cause.reason, &cause.message, &cause.actor}) {

@@ -1,4 +1,4 @@
-// Records that outputs and the logs of failures have moved to another agent.
+// Records that outputs and the logs of failures have moved to another agent, or were downloaded.
 #include <utility>
 
 #include "api/model/format.hpp"
@@ -41,6 +41,21 @@ void RegistryApply::on(const MoveJobFiles& command) {
                     [&](JobTask& instance) { instance.output = moved(*instance.output); });
   }
   tell(Kind::agent_changed, command.to);
+}
+
+void RegistryApply::on(const NoteDownload& command) {
+  const JobRecord* job = state_.find(command.job);
+  if (state_.format_ < registry::format_of_safe_defaults)
+    return refuse({.job = command.job}, "the masters are being upgraded");
+  if (job == nullptr) return refuse({.job = command.job}, "no such job is known");
+  for (const DownloadedStage& one : command.stages) {
+    if (one.stage >= job->stages.size() || job->stages[one.stage].outcome != Outcome::succeeded ||
+        job->stages[one.stage].ended_at != one.ended_at)
+      return refuse({.job = command.job}, "the job has other outputs by now");
+  }
+  for (const DownloadedStage& one : command.stages)
+    change_stage(command.job, one.stage, [](StageRecord& stage) { stage.is_downloaded = true; });
+  tell(Kind::job_changed, command.job);
 }
 
 }  // namespace cluster

@@ -154,7 +154,7 @@ void RegistryApply::end_gang_run(JobRecord& job, std::uint32_t number, WallTime 
     ++members.open;
     change_instance(job, number, i, [](JobTask& row) {
       row.state = JobTask::State::waiting;
-      row.output = StageOutput();
+      row.output = StageOutput{.agent = {}, .result = {}, .digest = row.output->digest};
       ++row.losses;
     });
   }

@@ -40,6 +40,7 @@ void RegistryApply::instance_launched(const JobRef& ref, const TaskRecord& task)
   JobRecord& job = row_to_change(tables_.jobs, ref.job);
   change_instance(job, ref.stage, ref.index, [&](JobTask& instance) {
     instance.state = JobTask::State::launched;
+    instance.is_outdated = false;
     instance.attempt = ref.attempt;
     instance.task = task.key.task;
   });
@@ -132,13 +133,13 @@ void end_instance(JobTask& instance, const InstanceEnd& end) {
 
 // Keeps what later stages need of a task that has succeeded.
 void keep_output(JobTask& instance, const StageSpec& stage, const TaskStatus& status,
-                 bool may_restart) {
+                 std::uint64_t digest, bool may_restart) {
   // An array has so many tasks that nothing else is kept of them.
   if (is_array(stage) && !may_restart)
     instance = JobTask{.state = instance.state, .attempt = instance.attempt};
   const bool has_files = !stage.settings.outputs.empty();
-  instance.output =
-      StageOutput{.agent = has_files ? status.agent : AgentId(), .result = status.data};
+  instance.output = StageOutput{
+      .agent = has_files ? status.agent : AgentId(), .result = status.data, .digest = digest};
 }
 
 std::string why_failed(const StageSpec& stage, std::uint32_t index, const JobTask& instance,
@@ -164,7 +165,7 @@ std::string why_failed(const StageSpec& stage, std::uint32_t index, const JobTas
 
 }  // namespace
 
-void RegistryApply::instance_ended(const TaskRecord& task) {
+void RegistryApply::instance_ended(const TaskRecord& task, const Bytes& digests) {
   const JobRef ref = *task.job;
   JobRecord* job = tables_.jobs.change(ref.job);
   CLUSTER_CHECK(job != nullptr, "a job outlives its launched tasks", ref.job);
@@ -182,6 +183,9 @@ void RegistryApply::instance_ended(const TaskRecord& task) {
     status.message = "the results of this job have over 4 MiB together; use outputs instead";
   }
 
+  std::uint64_t digest = 0;
+  if (has_stages && state_.format_ >= registry::format_of_safe_defaults)
+    digest = review_end(*job, ref, decode_task_digests(digests.view()), is_active, status);
   if (is_active && recompute_inputs(*job, ref, status)) status.state = TaskState::dropped;
   update_failures(*job, task, status);
   if (is_active && gang_member_ended(*job, task, status)) {
@@ -205,7 +209,8 @@ void RegistryApply::instance_ended(const TaskRecord& task) {
                             .format = state_.format_});
     if (has_stages && instance.state == JobTask::State::succeeded) {
       const std::uint32_t lost_runs = instance.lost_runs;
-      keep_output(instance, stage, status, has_format_10() && is_batch_gang(*job, ref.stage));
+      keep_output(instance, stage, status, digest,
+                  has_format_10() && is_batch_gang(*job, ref.stage));
       // It also limits how often lost outputs are computed again.
       if (has_format_10() && instance.output->agent) instance.lost_runs = lost_runs;
     }
@@ -245,17 +250,22 @@ void RegistryApply::settle(const JobId& id, WallTime now) {
   const bool is_complete = job.spec.kind == JobKind::batch &&
                            (job.stages.empty() ? counts.open == 0 : counts.open_stages == 0);
   if (is_active && !is_complete) return;
+  // Tasks that succeed while the job is being stopped change nothing: it was told to stop.
+  const auto is_cut_short = [&] {
+    return job.is_stopped || std::ranges::any_of(job.stages, [](const StageRecord& stage) {
+             return stage.cause != EndCause::none;
+           });
+  };
   if (counts.launched == 0) {
-    // Tasks that succeed while the job is being stopped change nothing: it was told to stop.
-    const bool is_cut_short =
-        job.is_stopped || std::ranges::any_of(job.stages, [](const StageRecord& stage) {
-          return stage.cause != EndCause::none;
-        });
-    const JobState end = is_active && !is_cut_short ? JobState::succeeded : JobState::stopped;
+    const JobState end = is_active && !is_cut_short() ? JobState::succeeded : JobState::stopped;
     end_job(id, has_failed() ? JobState::failed : end, now);
     return release_waiting(id);
   }
-  if (is_active) change_job(id, [](JobRecord& row) { row.state = JobState::stopping; });
+  if (!is_active) return;
+  // Only outdated tasks of a stage that is not needed any more keep the job from succeeding.
+  if (state_.format_ >= registry::format_of_safe_defaults && !is_cut_short() && !has_failed())
+    return;
+  change_job(id, [](JobRecord& row) { row.state = JobState::stopping; });
 }
 
 void RegistryApply::end_job(const JobId& id, JobState state, WallTime now) {

@@ -69,7 +69,8 @@ bool registry::is_resumable(const ClusterState& state, const TaskRecord& task) {
   const JobTask& instance = job->tasks[ref.stage][ref.index];
   // A retry resets `lost_runs`, and may give the task other inputs.
   return is_open && is_wanted(instance) && instance.state == JobTask::State::waiting &&
-         instance.task == task.key.task && instance.lost_runs > 0 && instance.losses > 0;
+         instance.task == task.key.task && instance.lost_runs > 0 && instance.losses > 0 &&
+         !instance.is_outdated;
 }
 
 void RegistryApply::on(const ResumeTasks& command) {

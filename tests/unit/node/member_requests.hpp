@@ -218,6 +218,7 @@ inline MemberRows member_requests_to_masters(const MatrixTeam& team) {
       {own, wire::RemoveSecretRequest{team("key")}},
       {own, wire::ChangeScheduleRequest{.name = team("yearly")}},
       {own, wire::PaceJobRequest{{.job = job}}},
+      {own, wire::NoteDownloadRequest{{.job = job}}},
       {own, wire::RerunJobRequest{.job = job}, Errc::invalid_argument},
       {own, wire::RerunJobRequest{.job = job, .spec = team.batch("batch")}, Errc::invalid_argument},
       {own, wire::RetryJobRequest{.job = job}, Errc::invalid_argument},  // It has not failed.

@@ -114,6 +114,8 @@ inline std::vector<TableRow> request_table() {
        wire::RerunJobRequest{.job = JobId("front-1"), .spec = table_job("front-1", "", "web/key")},
        developers},
       {"hold", wire::PaceJobRequest{{.job = JobId("back-1")}}, developers},
+      {"download", wire::NoteDownloadRequest{{.job = JobId("back-1")}}, developers},
+      {"download own", wire::NoteDownloadRequest{{.job = JobId("front-1")}}, of_front},
       {"hold own", wire::PaceJobRequest{{.job = JobId("front-1")}}, of_front},
       {"upload", wire::PutUploadChunk{.role = "web", .job = "back-1"}, of_web},
       {"upload own", wire::PutUploadChunk{.job = "front-1"}, of_front},

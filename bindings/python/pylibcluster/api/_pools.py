@@ -36,8 +36,9 @@ class PoolSpec:
     idle_max: Seconds = 120
     #: A machine that takes longer is deleted.
     join_timeout: Seconds = 600
-    #: How long the files of an ended batch keep their machine if no other agent can take them.
-    keep_outputs: Seconds = 3600
+    #: Limits how long the files of an ended batch keep their machine if no other agent can take
+    #: them. By default, outputs keep it until they are downloaded or their job expires.
+    keep_outputs: Seconds | None = None
     #: False: only empty machines are removed.
     consolidate: bool = True
     #: False: files in host paths are deleted with a spare machine.

@@ -25,6 +25,8 @@
 namespace cluster::pools {
 namespace {
 
+constexpr Duration failure_logs_kept = std::chrono::hours(1);  // Without `keep_outputs`.
+
 bool has_built_image(const JobSpec& job) {
   return std::ranges::any_of(job.stages, [](const StageSpec& stage) {
     return std::ranges::count(needs_of(stage.settings), need_of_built_images) > 0;
@@ -252,18 +254,20 @@ void Workload::add_job_files(const AgentRecord& agent, const PoolSpec& pool,
     return other.id != agent.id && (stays || registry::takes_job_files(other)) &&
            master::may_move_job_files(live_, other.id);
   };
-  const auto add = [&](const std::map<AgentId, const JobRecord*>& held, const std::string& kind) {
+  const auto add = [&](const std::map<AgentId, const JobRecord*>& held, const std::string& kind,
+                       Duration default_time) {
     if (!held.contains(agent.id)) return;
     const JobRecord& job = *held.at(agent.id);
     const std::string text = "it has " + kind + " of job " + job.spec.id.value();
     if (can_send && std::ranges::any_of(state_.agents(), is_place)) {
       load.moving_files = text + ", which have yet to move";
-    } else if (!is_terminal(job.state) || live_.at - job.ended_at < pool.keep_outputs) {
+    } else if (!is_terminal(job.state) ||
+               live_.at - job.ended_at < pool.keep_outputs.value_or(default_time)) {
       load.outputs = text + " (keep_outputs)";
     }
   };
-  if (can_send) add(failure_logs_, "failure logs");
-  add(outputs_, "outputs");
+  if (can_send) add(failure_logs_, "failure logs", failure_logs_kept);
+  add(outputs_, "outputs", Duration::max());
 }
 
 void Workload::add_task(const TaskRecord& task, const PoolSpec& pool, AgentLoad& load) const {

@@ -137,6 +137,20 @@ void pace_job(const Call& call, const wire::PaceJobRequest& pace) {
   call.propose(audit_text_of_pace(change), change);
 }
 
+std::string audit_text_of_download(const NoteDownload& note) {
+  return "confirm the download of the outputs of job " + note.job.value();
+}
+
+RequestNeeds needs_for(const Context& context, const wire::NoteDownloadRequest& request) {
+  return needs(audit_text_of_download(request.note), Right::run,
+               registry::object_of(context.state, request.note.job));
+}
+
+void note_download(const Call& call, const wire::NoteDownloadRequest& request) {
+  if (call.state.find(request.note.job) == nullptr) return call.reply(no_job(request.note.job));
+  call.propose(audit_text_of_download(request.note), request.note);
+}
+
 }  // namespace
 
 RequestKind handle_with(Handler<wire::RetryJobRequest> handler) {
@@ -150,6 +164,9 @@ RequestKind handle_with(Handler<wire::RerunJobRequest> handler) {
 }
 RequestKind handle_with(Handler<wire::PaceJobRequest> handler) {
   return handler.needs<needs_for>().performs<pace_job>();
+}
+RequestKind handle_with(Handler<wire::NoteDownloadRequest> handler) {
+  return handler.needs<needs_for>().performs<note_download>();
 }
 
 }  // namespace cluster::operators
