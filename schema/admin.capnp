@@ -32,6 +32,7 @@ struct SearchTasks {
 struct TaskPage {
   rows @0 :List(TaskRow);
   last @1 :Registry.TaskKey;
+  omitted @2 :UInt64;
 }
 
 struct ResolveTask {
@@ -220,6 +221,7 @@ struct LogChunk {
   offset @1 :UInt64;
   ended @2 :Bool;
   times @3 :List(LogTime);
+  lacksStart @4 :Bool;
 }
 
 # A command inside a running task: see src/api/wire/exec_messages.hpp.

@@ -50,7 +50,7 @@ func (c *Client) DrainStatus(ctx context.Context, agent string) (DrainStatus, er
 }
 
 // WaitUntilDrained waits until nothing depends on the agent. Fails with `failed` if it is not being
-// drained.
+// drained, or if no other agent can take its `job_files`.
 func (c *Client) WaitUntilDrained(ctx context.Context, agent string) (DrainStatus, error) {
 	given := arguments{"agent": agent}
 	return invoke[DrainStatus](ctx, c, "wait_until_drained", given)

@@ -192,11 +192,11 @@ func (c *Client) RetryFollowers(ctx context.Context, name string) ([]FollowerRet
 }
 
 // Results yields the results of a batch's tasks: of one stage, or of all but those that handle
-// failures.
+// failures. Fails with `not_found` unless all of these tasks have succeeded.
 func (c *Client) Results(
 	ctx context.Context,
 	job string,
-	options ...StageOptions,
+	options ...ResultsOptions,
 ) (JobResults, error) {
 	given := withOptions(arguments{"job": job}, options)
 	return invoke[JobResults](ctx, c, "results", given)

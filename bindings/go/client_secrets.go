@@ -170,7 +170,8 @@ func (c *Client) EnforceHostPrivileges(
 	return err
 }
 
-// Audit lists who changed what, and what was refused, from the oldest record to the newest.
+// Audit lists who changed what, and what was refused, from the oldest record to the newest. Fails
+// with `truncated` if records after `after` or `since` were evicted.
 func (c *Client) Audit(ctx context.Context, options ...AuditOptions) ([]AuditEntry, error) {
 	given := withOptions(arguments{}, options)
 	return invoke[[]AuditEntry](ctx, c, "audit", given)

@@ -6,7 +6,8 @@ import (
 	"context"
 )
 
-// Tasks lists the tasks that wait, run or have ended.
+// Tasks lists the tasks that wait, run or have ended. Fails with `truncated` if more are waiting
+// than the masters list: 10,000 in all, or about 2,000 of one array.
 func (c *Client) Tasks(ctx context.Context, options ...TaskListOptions) ([]TaskInfo, error) {
 	given := withOptions(arguments{}, options)
 	return invoke[[]TaskInfo](ctx, c, "tasks", given)
@@ -88,7 +89,8 @@ func (c *Client) UsageHistory(
 
 // Logs reads the output of a task, of all tasks of a job or service, or of a schedule's latest run.
 // With `follow` it waits for the first run, and continues after failovers, retries and deployments.
-// If output of a last attempt cannot be read, it delivers the rest and then fails.
+// If output was rotated away, or that of a last attempt cannot be read, it delivers the rest and
+// then fails.
 func (c *Client) Logs(
 	ctx context.Context,
 	name string,
@@ -99,7 +101,8 @@ func (c *Client) Logs(
 }
 
 // SearchLogs searches the output of running and ended tasks on their agents, and merges the lines
-// by time. Agents that do not respond within 3 seconds are left out and named.
+// by time. If output is missing, or an agent does not respond within 3 seconds, it delivers the
+// rest and then fails.
 func (c *Client) SearchLogs(
 	ctx context.Context,
 	options ...LogSearchOptions,

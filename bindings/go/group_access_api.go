@@ -112,7 +112,8 @@ func (g AccessAPI) EnforceHostPrivileges(
 	return g.client.EnforceHostPrivileges(ctx, enforced, options...)
 }
 
-// Audit lists who changed what, and what was refused, from the oldest record to the newest.
+// Audit lists who changed what, and what was refused, from the oldest record to the newest. Fails
+// with `truncated` if records after `after` or `since` were evicted.
 func (g AccessAPI) Audit(ctx context.Context, options ...AuditOptions) ([]AuditEntry, error) {
 	return g.client.Audit(ctx, options...)
 }

@@ -85,7 +85,7 @@ func (g AgentAPI) DrainStatus(ctx context.Context, agent string) (DrainStatus, e
 }
 
 // WaitUntilDrained waits until nothing depends on the agent. Fails with `failed` if it is not being
-// drained.
+// drained, or if no other agent can take its `job_files`.
 func (g AgentAPI) WaitUntilDrained(ctx context.Context, agent string) (DrainStatus, error) {
 	return g.client.WaitUntilDrained(ctx, agent)
 }

@@ -75,11 +75,11 @@ func (g JobAPI) Retry(
 }
 
 // Results yields the results of a batch's tasks: of one stage, or of all but those that handle
-// failures.
+// failures. Fails with `not_found` unless all of these tasks have succeeded.
 func (g JobAPI) Results(
 	ctx context.Context,
 	job string,
-	options ...StageOptions,
+	options ...ResultsOptions,
 ) (JobResults, error) {
 	return g.client.Results(ctx, job, options...)
 }

@@ -12,7 +12,8 @@ type TaskAPI struct{ client *Client }
 // TaskAPI returns that group of calls, with this client's token and project.
 func (c *Client) TaskAPI() TaskAPI { return TaskAPI{c} }
 
-// List lists the tasks that wait, run or have ended.
+// List lists the tasks that wait, run or have ended. Fails with `truncated` if more are waiting
+// than the masters list: 10,000 in all, or about 2,000 of one array.
 func (g TaskAPI) List(ctx context.Context, options ...TaskListOptions) ([]TaskInfo, error) {
 	return g.client.Tasks(ctx, options...)
 }
@@ -56,7 +57,8 @@ func (g TaskAPI) Processes(ctx context.Context, task string) ([]ProcessInfo, err
 
 // Logs reads the output of a task, of all tasks of a job or service, or of a schedule's latest run.
 // With `follow` it waits for the first run, and continues after failovers, retries and deployments.
-// If output of a last attempt cannot be read, it delivers the rest and then fails.
+// If output was rotated away, or that of a last attempt cannot be read, it delivers the rest and
+// then fails.
 func (g TaskAPI) Logs(
 	ctx context.Context,
 	name string,
@@ -66,7 +68,8 @@ func (g TaskAPI) Logs(
 }
 
 // SearchLogs searches the output of running and ended tasks on their agents, and merges the lines
-// by time. Agents that do not respond within 3 seconds are left out and named.
+// by time. If output is missing, or an agent does not respond within 3 seconds, it delivers the
+// rest and then fails.
 func (g TaskAPI) SearchLogs(
 	ctx context.Context,
 	options ...LogSearchOptions,

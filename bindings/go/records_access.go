@@ -86,7 +86,7 @@ type PermissionOptions struct {
 }
 
 type AuditOptions struct {
-	// The latest records that match; with `after`, the earliest. Nil: 1000.
+	// Only the latest records that match; with `after`, the earliest. Default: all.
 	Limit *int       `json:"limit"`
 	Since *time.Time `json:"since"`
 	// Only records after this position.
@@ -94,4 +94,6 @@ type AuditOptions struct {
 	// Only records whose author has this text in the name.
 	Who         string `json:"who"`
 	OnlyRefused bool   `json:"only_refused"`
+	// Accepts that records after `after` or `since` were evicted.
+	AllowMissing bool `json:"allow_missing"`
 }

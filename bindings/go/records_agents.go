@@ -86,7 +86,7 @@ type DrainStatus struct {
 	// The volumes whose newest backup the agent has. The drain waits for those that can get another.
 	NeededBackups []string `json:"needed_backups"`
 	// The outputs and failure logs that would be lost with the agent: "the outputs of job train". A
-	// drain moves them. If nothing can take them, only `drain_agents` stays incomplete.
+	// drain moves them, and is incomplete until then, unless `drain_agents` has forced it.
 	JobFiles string `json:"job_files"`
 	// Why they cannot move at present.
 	JobFilesProblem string `json:"job_files_problem"`

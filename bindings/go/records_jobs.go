@@ -203,6 +203,15 @@ type JobResults struct {
 	// The number of tasks in the stages, also of those without a result.
 	Tasks   uint64       `json:"tasks"`
 	Results []TaskResult `json:"results"`
+	// Why results may be missing. Empty: they are complete.
+	Problem string `json:"problem"`
+}
+
+type ResultsOptions struct {
+	// Default: all stages but those that handle failures.
+	Stage string `json:"stage"`
+	// Reports missing results in `problem` instead of failing.
+	AllowMissing bool `json:"allow_missing"`
 }
 
 // The downloaded outputs of one stage.

@@ -61,7 +61,7 @@ type LogsOptions struct {
 	// How long an agent may fail to respond. With `follow`, the agent of a running task gets two
 	// minutes more, so that it can restart. Nil: 10 s.
 	AgentTimeout *time.Duration `json:"agent_timeout"`
-	// A gap makes the stream fail at its end. With `follow` and the right "kill", tasks wait for this
-	// reader instead of dropping output that it has not read; see also `TaskSettings::await_reader`.
+	// With `follow` and the right "kill", tasks wait for this reader instead of dropping output that
+	// it has not read; see also `TaskSettings::await_reader`.
 	Lossless bool `json:"lossless"`
 }

@@ -54,11 +54,13 @@ type TaskListOptions struct {
 	Job string `json:"job"`
 	// Omits tasks that have ended.
 	OpenOnly bool `json:"open_only"`
-	// Lists only this many ended tasks, the latest ones. Nil: 1000.
+	// Lists only this many ended tasks, the latest ones. Default: all that the masters remember.
 	EndedMax *int `json:"ended_max"`
 	// Lists only tasks whose processes may still run on an unreachable agent, even if they count as
 	// lost. `ended_max` does not apply.
 	StrandedOnly bool `json:"stranded_only"`
+	// Accepts a list that has only the front of a long queue. Launched tasks are never missing.
+	AllowMissing bool `json:"allow_missing"`
 }
 
 type TaskTransition struct {
@@ -87,7 +89,7 @@ type AgentUsage struct {
 	Tasks    []TaskUsage `json:"tasks"`
 }
 
-// An agent that is missing from a result, because the request to it has failed.
+// An agent that is missing from a result, because it is not connected or has not responded.
 type SkippedAgent struct {
 	Agent    string `json:"agent"`
 	Hostname string `json:"hostname"`

@@ -217,7 +217,9 @@ class Client : public cluster_groups::ClientGroups<Client> {
   // Retries each of `skipped_followers`, so that it waits for its turn. It may be repeated.
   Op<std::vector<FollowerRetry>> retry_followers(std::string name) const;
   // Yields the results of a batch's tasks: of one stage, or of all but those that handle failures.
-  Op<JobResults> results(std::string job, StageOptions options = defaults_of<StageOptions>()) const;
+  // Fails with `not_found` unless all of these tasks have succeeded.
+  Op<JobResults> results(std::string job,
+                         ResultsOptions options = defaults_of<ResultsOptions>()) const;
   // Downloads the outputs of a batch to `directory`/STAGE, which must not exist and appears only
   // when it is complete. An empty `directory` means the job's id.
   Op<std::vector<StageDownload>> download_outputs(
@@ -323,7 +325,8 @@ class Client : public cluster_groups::ClientGroups<Client> {
   // Tasks. A `task` is an id, "FRAMEWORK/ID", an instance ("db.0"), or a job or service that has
   // one running task. Calls that only read take its latest task if none runs.
 
-  // Lists the tasks that wait, run or have ended.
+  // Lists the tasks that wait, run or have ended. Fails with `truncated` if more are waiting than
+  // the masters list: 10,000 in all, or about 2,000 of one array.
   Op<std::vector<TaskInfo>> tasks(TaskListOptions options = defaults_of<TaskListOptions>()) const;
   // Describes one task, with its specification and the times of its launch.
   Op<TaskDescription> task(std::string task) const;
@@ -353,10 +356,12 @@ class Client : public cluster_groups::ClientGroups<Client> {
 
   // Reads the output of a task, of all tasks of a job or service, or of a schedule's latest run.
   // With `follow` it waits for the first run, and continues after failovers, retries and
-  // deployments. If output of a last attempt cannot be read, it delivers the rest and then fails.
+  // deployments. If output was rotated away, or that of a last attempt cannot be read, it delivers
+  // the rest and then fails.
   Stream<LogEvent> logs(std::string name, LogsOptions options = defaults_of<LogsOptions>()) const;
   // Searches the output of running and ended tasks on their agents, and merges the lines by time.
-  // Agents that do not respond within 3 seconds are left out and named.
+  // If output is missing, or an agent does not respond within 3 seconds, it delivers the rest and
+  // then fails.
   Stream<LogBatch> search_logs(LogSearchOptions options = defaults_of<LogSearchOptions>()) const;
 
   // Runs a command in a running task, and waits for its end. A nonzero exit code is no error, but a
@@ -512,7 +517,8 @@ class Client : public cluster_groups::ClientGroups<Client> {
                                    ChangeOptions options = defaults_of<ChangeOptions>()) const;
   // Says which tasks, volumes and outputs still depend on the agent.
   Op<DrainStatus> drain_status(std::string agent) const;
-  // Waits until nothing depends on the agent. Fails with `failed` if it is not being drained.
+  // Waits until nothing depends on the agent. Fails with `failed` if it is not being drained, or
+  // if no other agent can take its `job_files`.
   Op<DrainStatus> wait_until_drained(std::string agent) const;
   // Starts no more tasks on the agent. Running tasks continue.
   Op<AgentInfo> deactivate_agent(std::string agent,
@@ -674,7 +680,8 @@ class Client : public cluster_groups::ClientGroups<Client> {
   // Turns enforcement of the right "host" on or off. Existing jobs keep running as they are.
   Op<void> enforce_host_privileges(bool enforced,
                                    ChangeOptions options = defaults_of<ChangeOptions>()) const;
-  // Lists who changed what, and what was refused, from the oldest record to the newest.
+  // Lists who changed what, and what was refused, from the oldest record to the newest. Fails with
+  // `truncated` if records after `after` or `since` were evicted.
   Op<std::vector<AuditEntry>> audit(AuditOptions filter = defaults_of<AuditOptions>()) const;
 
   // The cluster's own CA. These calls fail with `not_found` if it has none.

@@ -175,7 +175,8 @@ class Node {
   void kill(const TaskId& task, std::optional<Duration> grace = {});
 
   NodeStatus status() const;
-  // Completes once this node serves. After `timed_out` the context says why it does not.
+  // Completes once this node serves and its own agent is registered. A member waits for that agent
+  // only for its `register_timeout`. After `timed_out` the context says what is missing.
   Op<NodeStatus> wait_until_serving(Duration timeout = std::chrono::seconds(60));
   // Addresses for `SchedulerOptions::masters` and other clients of the cluster; this node comes
   // first.

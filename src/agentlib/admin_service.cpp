@@ -551,7 +551,8 @@ void AdminService::on_read(Readers::iterator reader, bool was_open, Result<LogPa
            wire::LogChunk{.data = std::move(part->data),
                           .offset = part->offset,
                           .ended = !was_open && part->reached_end,
-                          .times = std::move(times)});
+                          .times = std::move(times),
+                          .lacks_start = part->lacks_start});
   } else {
     answer(reader->session, reader->id, wire::Failure{part.error()});
   }

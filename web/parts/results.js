@@ -25,7 +25,7 @@ export class Results {
   constructor(page, job) {
     this.#page = page;
     this.#search = new TableSearch(page);
-    this.#watch = page.watch(path`jobs/${job.id}/results`, PAUSE);
+    this.#watch = page.watch(path`jobs/${job.id}/results?allow_missing=true`, PAUSE);
     this.#state = job.state;
   }
 

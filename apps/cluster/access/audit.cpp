@@ -23,6 +23,12 @@ struct AuditCommand {
   std::vector<std::string> given;
 };
 
+void print_audit(const std::vector<AuditEntry>& entries, const AuditCommand& options) {
+  const Listing list = list_of(entries);
+  if (!options.json_lines) return print(list, options.json);
+  for (std::size_t i = 0; i < list.size(); ++i) std::printf("%s\n", list.json_row(i).c_str());
+}
+
 int cmd_audit(const AuditCommand& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
@@ -31,29 +37,15 @@ int cmd_audit(const AuditCommand& options) {
   if (filter.after == 0 && std::ranges::count(options.given, "--after") > 0) filter.after = 1;
   if (options.since > Duration{})
     filter.since = wall_now() - std::chrono::ceil<WallTime::duration>(options.since);
-  const auto audit = (*client)->audit(filter).get();
-  if (!audit) return fail(audit.error());
-  std::uint64_t evicted = 0;
-  for (const AuditEntry& entry : *audit) evicted = std::max(evicted, entry.last_evicted);
-  if (filter.after != 0 && (filter.only_refused || !filter.who.empty())) {
-    // The newest entry also reports a gap that follows the last match.
-    const auto newest = (*client)->audit({.limit = 1}).get();
-    if (!newest) return fail(newest.error());
-    if (!newest->empty()) evicted = newest->front().last_evicted;
-  }
-  if (filter.after != 0 && evicted > filter.after) {
-    std::fprintf(stderr,
-                 "warning: the audit log has a gap: entries after position %s were evicted, the "
-                 "last at %s; export more often\n",
-                 std::to_string(filter.after).c_str(), std::to_string(evicted).c_str());
-  }
-  const Listing list = list_of(*audit);
-  if (!options.json_lines) {
-    print(list, options.json);
+  const auto whole = (*client)->audit(filter).get();
+  if (whole) {
+    print_audit(*whole, options);
     return 0;
   }
-  for (std::size_t i = 0; i < list.size(); ++i) std::printf("%s\n", list.json_row(i).c_str());
-  return 0;
+  if (whole.error().code != Errc::truncated) return fail(whole.error());
+  filter.allow_missing = true;  // The next export continues after the remaining entries.
+  if (const auto rest = (*client)->audit(filter).get()) print_audit(*rest, options);
+  return fail(whole.error());
 }
 
 }  // namespace
@@ -64,10 +56,8 @@ void add_audit(CliCommand program) {
                                          [options] { return cmd_audit(*options); });
   const CliOption json = command.json(options->json);
   command.flag("--json-lines", options->json_lines, "One object on each line").excludes(json);
-  command
-      .number("--limit", options->filter.limit,
-              "At most this many entries: the latest, or with --after the earliest")
-      .shows_default();
+  command.number("--limit", options->filter.limit,
+                 "Only this many entries: the latest, or with --after the earliest; default: all");
   command.duration("--since", options->since,
                    "Only entries since this long ago, or since a time; 0s: all",
                    {.takes_zero = true, .takes_time = true});
@@ -82,7 +72,7 @@ void add_audit(CliCommand program) {
       "Examples:\n"
       "  cluster audit --since 24h --who alice\n"
       "  cluster audit --refused\n"
-      "  cluster audit --json-lines --limit 100000 --after 4711 >> audit.jsonl");
+      "  cluster audit --json-lines --after 4711 >> audit.jsonl");
 }
 
 }  // namespace cluster::app

@@ -68,7 +68,9 @@ std::set<std::string> names_in_cluster(const Client& client, Names kind, const s
       }
       break;
     case Names::schedules: add(client.schedules(), &ScheduleInfo::name); break;
-    case Names::tasks: add(client.tasks({.ended_max = 100}), &TaskInfo::id); break;
+    case Names::tasks:
+      add(client.tasks({.ended_max = 100, .allow_missing = true}), &TaskInfo::id);
+      break;
     case Names::agents: add(client.agents(), id_of, &AgentInfo::hostname); break;
     case Names::frameworks: add(client.frameworks(), id_of); break;
     case Names::roles: add(client.roles(), &RoleInfo::name); break;

@@ -43,7 +43,8 @@ int cmd_result(const ResultOptions& options) {
   if (!client) return fail(client.error());
   const auto name = (*client)->name_to_read(options.job);
   if (!name) return fail(name.error());
-  const auto found = (*client)->results(*name, {.stage = options.stage}).get();
+  const auto found =
+      (*client)->results(*name, {.stage = options.stage, .allow_missing = true}).get();
   if (!found) return fail(found.error());
   if (found->results.empty() && !options.json) {
     return fail(Error{Errc::not_found, "no task of " + found->job +
@@ -55,7 +56,8 @@ int cmd_result(const ResultOptions& options) {
   } else {
     print(result_list(found->results), options.json);
   }
-  return 0;
+  std::fflush(stdout);
+  return found->problem.empty() ? 0 : fail({Errc::not_found, found->problem});
 }
 
 }  // namespace

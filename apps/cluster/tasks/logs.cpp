@@ -80,7 +80,8 @@ bool needs_search(const Client& client, const ReadLogsOptions& options) {
   // Asking for a service that the caller may not see would be audited as a refusal.
   const auto found = client.search_jobs({.name = options.task, .ended_max = 0}).get();
   if (!found || std::ranges::count(found->jobs, options.task, &JobInfo::service) == 0) return false;
-  const auto tasks = client.tasks({.job = options.task}).get();
+  const auto tasks =
+      client.tasks({.job = options.task, .open_only = true, .allow_missing = true}).get();
   if (!tasks) return false;
   const auto count = std::ranges::count_if(
       *tasks, [](const TaskInfo& task) { return !task.agent.empty() && !is_terminal(task.state); });
@@ -131,14 +132,16 @@ int print_output(const Client& client, const std::string& name, LogPrinter::Pref
   const LogsOptions wanted = logs_options_of(options);
   LogPrinter printer(prefix, options.timestamps, options.both ? stderr : stdout);
   Stream<LogEvent> events = client.logs(name, wanted);
-  for (bool is_first = true;; is_first = false) {
+  for (bool is_first = true, has_gap = false;; is_first = false) {
     auto pending = with_wakeup(events.next(), signals);
     if (const int signal = signals.wait()) return 128 + signal;
     const auto next = pending.get();
+    if (!next && has_gap && next.error().code == Errc::truncated) return 1;  // It was reported.
     if (!next)
       return is_first ? fail(next.error()) : fail_logs(options, printer, next.error().context);
     if (!*next) break;
     const LogEvent& event = **next;
+    has_gap = has_gap || event.is_gap;
     const int error = printer.print(event);
     if (error == EPIPE) return 128 + SIGPIPE;  // The reader has closed the pipe, as in `| head`.
     if (error != 0)
@@ -287,7 +290,8 @@ void add_logs(CliCommand program) {
       "A project, a service with several instances, --grep, --until and --json make a search: it\n"
       "includes ended tasks and both streams, and merges the lines by time. For a failed batch, "
       "it\n"
-      "prints the failed tasks. `cluster wait` exits with the code of a job.");
+      "prints the failed tasks. `cluster wait` exits with the code of a job.\n"
+      "If output is missing, the rest is printed and the exit code is 1.");
 }
 
 void add_attach(CliCommand program) {

@@ -1,5 +1,4 @@
 // `cluster tasks`: lists running and ended tasks, and the reasons why tasks wait.
-#include <algorithm>
 #include <cstdio>
 #include <memory>
 
@@ -19,35 +18,6 @@ struct TasksOptions {
   TaskListOptions list;
 };
 
-Result<std::uint64_t> count_queued_tasks(const Client& client, const std::string& job,
-                                         std::size_t rows) {
-  // The status is small at any size, but it waits for masters that are down.
-  constexpr std::size_t short_list_max = 1000;
-  if (job.empty() && rows > short_list_max) {
-    auto status = client.status().get();
-    if (!status) return status.error();
-    return status->tasks["waiting"];
-  }
-  const auto found = client.search_jobs({.states = {"active"}, .name = job}).get();
-  if (!found) return found.error();
-  std::uint64_t waiting = 0;
-  for (const JobInfo& one : found->jobs) waiting += one.counts.waiting;
-  return waiting;
-}
-
-// Masters list only the front of a long queue or of a large array.
-void report_unlisted_tasks(const Client& client, const std::string& job,
-                           const std::vector<TaskInfo>& tasks) {
-  const auto listed = static_cast<std::uint64_t>(
-      std::ranges::count_if(tasks, [](const TaskInfo& task) { return task.agent.empty(); }));
-  if (listed == 0 && !job.empty()) return;  // The tasks of a named job come first.
-  const auto waiting = count_queued_tasks(client, job, tasks.size());
-  if (!waiting) return complain("further tasks may be waiting: " + waiting.error().context);
-  if (*waiting <= listed) return;
-  complain("only " + std::to_string(listed) + " of " + std::to_string(*waiting) +
-           " waiting tasks are listed; `cluster jobs` shows their jobs");
-}
-
 int cmd_tasks(const TasksOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
@@ -55,12 +25,17 @@ int cmd_tasks(const TasksOptions& options) {
   if (!job) return fail(job.error());
   TaskListOptions wanted = options.list;
   wanted.job = *job;
-  const auto tasks = (*client)->tasks(wanted).get();
-  if (!tasks) return fail(tasks.error());
-  print(list_of(*tasks, wall_now()), options.json);
+  const auto whole = (*client)->tasks(wanted).get();
+  if (whole) {
+    print(list_of(*whole, wall_now()), options.json);
+    return 0;
+  }
+  if (whole.error().code != Errc::truncated) return fail(whole.error());
+  wanted.allow_missing = true;
+  if (const auto front = (*client)->tasks(wanted).get())
+    print(list_of(*front, wall_now()), options.json);
   std::fflush(stdout);
-  report_unlisted_tasks(**client, *job, *tasks);
-  return 0;
+  return fail(whole.error());
 }
 
 }  // namespace
@@ -74,10 +49,8 @@ void add_tasks(CliCommand program) {
     command.flag("--open", options->list.open_only, "Only tasks that have not ended");
     command.option("job,--job", options->list.job,
                    "Only tasks of the job with this id or name, or of this service");
-    command
-        .number("--limit", options->list.ended_max,
-                "Of tasks that have ended, list only the latest ones")
-        .shows_default();
+    command.number("--limit", options->list.ended_max,
+                   "Of tasks that have ended, list only the latest ones; default: all");
     add_client(command, options->client);
   };
   const CliCommand tasks = program.add_kind(

@@ -95,12 +95,14 @@ struct PermissionCheck {
 };
 
 struct AuditOptions {
-  std::uint32_t limit = 1000;  // The latest records that match; with `after`, the earliest.
+  // Only the latest records that match; with `after`, the earliest. Default: all.
+  std::optional<std::uint32_t> limit{};
   std::optional<WallTime> since{};
   std::uint64_t after = 0;  // Only records after this position.
   std::string who{};        // Only records whose author has this text in the name.
   bool only_refused = false;
-  CLUSTER_FIELDS(limit, since, after, who, only_refused)
+  bool allow_missing = false;  // Accepts that records after `after` or `since` were evicted.
+  CLUSTER_FIELDS(limit, since, after, who, only_refused, allow_missing)
 };
 
 }  // namespace cluster

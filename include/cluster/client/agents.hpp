@@ -90,7 +90,7 @@ struct DrainStatus {
   // The volumes whose newest backup the agent has. The drain waits for those that can get another.
   std::vector<std::string> needed_backups{};
   // The outputs and failure logs that would be lost with the agent: "the outputs of job train". A
-  // drain moves them. If nothing can take them, only `drain_agents` stays incomplete.
+  // drain moves them, and is incomplete until then, unless `drain_agents` has forced it.
   std::string job_files{};
   std::string job_files_problem{};  // Why they cannot move at present.
   CLUSTER_FIELDS(agent, moving_service, needed_outputs, is_complete, moving_volumes, needed_backups,

@@ -175,11 +175,18 @@ struct TaskResult {
   CLUSTER_FIELDS(stage, index, input, result)
 };
 
+struct ResultsOptions {
+  std::string stage{};         // Default: all stages but those that handle failures.
+  bool allow_missing = false;  // Reports missing results in `problem` instead of failing.
+  CLUSTER_FIELDS(stage, allow_missing)
+};
+
 struct JobResults {
   std::string job{};        // The id.
   std::uint64_t tasks = 0;  // The number of tasks in the stages, also of those without a result.
   std::vector<TaskResult> results{};
-  CLUSTER_FIELDS(job, tasks, results)
+  std::string problem{};  // Why results may be missing. Empty: they are complete.
+  CLUSTER_FIELDS(job, tasks, results, problem)
 };
 
 // The downloaded outputs of one stage.

@@ -33,8 +33,8 @@ struct LogsOptions {
   // How long an agent may fail to respond. With `follow`, the agent of a running task gets two
   // minutes more, so that it can restart.
   Duration agent_timeout = std::chrono::seconds(10);
-  // A gap makes the stream fail at its end. With `follow` and the right "kill", tasks wait for this
-  // reader instead of dropping output that it has not read; see also `TaskSettings::await_reader`.
+  // With `follow` and the right "kill", tasks wait for this reader instead of dropping output that
+  // it has not read; see also `TaskSettings::await_reader`.
   bool lossless = false;
   CLUSTER_FIELDS(follow, standard_output, standard_error, tail, since, timestamps, all_attempts,
                  stage, container, agent_timeout, lossless)

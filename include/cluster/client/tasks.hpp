@@ -73,16 +73,19 @@ struct TaskDescription {
 };
 
 struct TaskListOptions {
-  std::string job{};               // The id or name of a job, or a service. Default: all tasks.
-  bool open_only = false;          // Omits tasks that have ended.
-  std::uint32_t ended_max = 1000;  // Lists only this many ended tasks, the latest ones.
+  std::string job{};       // The id or name of a job, or a service. Default: all tasks.
+  bool open_only = false;  // Omits tasks that have ended.
+  // Lists only this many ended tasks, the latest ones. Default: all that the masters remember.
+  std::optional<std::uint32_t> ended_max{};
   // Lists only tasks whose processes may still run on an unreachable agent, even if they count as
   // lost. `ended_max` does not apply.
   bool stranded_only = false;
-  CLUSTER_FIELDS(job, open_only, ended_max, stranded_only)
+  // Accepts a list that has only the front of a long queue. Launched tasks are never missing.
+  bool allow_missing = false;
+  CLUSTER_FIELDS(job, open_only, ended_max, stranded_only, allow_missing)
 };
 
-// An agent that is missing from a result, because the request to it has failed.
+// An agent that is missing from a result, because it is not connected or has not responded.
 struct SkippedAgent {
   std::string agent{};
   std::string hostname{};

@@ -16,10 +16,11 @@ Result<LogPart> read_task_log(const std::string& agent_directory, const wire::Re
       .lines = request.lines, .since = request.since, .only_new = request.only_new};
   return with_output_directory(agent_directory, key, [&](const std::string& sandbox) {
     std::uint64_t offset = request.offset;
-    if (start.lines > 0 || start.since != WallTime{} || start.only_new)
-      offset = std::max(offset, find_log_start(sandbox, file, start));
+    const bool seeks = start.lines > 0 || start.since != WallTime{} || start.only_new;
+    if (seeks) offset = std::max(offset, find_log_start(sandbox, file, start));
     auto part =
         read_log(sandbox, file, offset, std::clamp<std::uint32_t>(request.size_max, 1, size_max));
+    if (part) part->lacks_start = seeks && part->offset > offset;
     times.clear();
     if (!part || part->data.empty() || !request.with_times) return part;
     const std::uint64_t end = part->offset + part->data.size();

@@ -105,7 +105,8 @@ std::uint64_t find_log_start(const std::string& sandbox, const char* file, const
   const std::int64_t since = start.since.time_since_epoch().count() - output_time_step;
   const auto found = std::find_if(times.begin(), times.end(),
                                   [since](const OutputTime& time) { return time.at > since; });
-  if (!times.empty()) begin = std::max(begin, found == times.end() ? size : found->offset);
+  // Output before the oldest known time may be within the range.
+  if (found != times.begin()) begin = std::max(begin, found == times.end() ? size : found->offset);
   return begin;
 }
 

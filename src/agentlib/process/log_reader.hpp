@@ -28,6 +28,7 @@ struct LogPart {
   Bytes data;
   std::uint64_t offset = 0;  // The offset of the first byte of `data`.
   bool reached_end = false;
+  bool lacks_start = false;  // As in `wire::LogChunk`.
 };
 
 // Returns up to `size_max` bytes of a sandbox's "stdout" or "stderr" from `offset` on. If those

@@ -76,7 +76,8 @@ struct LogChunk {
   bool ended = false;        // The task has ended, and this is the end of the file.
   // If requested: the times of `data`, sorted by offset. Empty: they are not known.
   std::vector<LogTime> times{};
-  CLUSTER_FIELDS(data, offset, ended, times)
+  bool lacks_start = false;  // Some of the output that `lines` or `since` selects was not kept.
+  CLUSTER_FIELDS(data, offset, ended, times, lacks_start)
   friend bool operator==(const LogChunk&, const LogChunk&) = default;
 };
 

@@ -46,7 +46,9 @@ struct GetSummary {
 struct TaskPage {
   std::vector<TaskRow> rows{};
   std::optional<TaskKey> last{};  // None: no page follows.
-  CLUSTER_FIELDS(rows, last)
+  // First page only: so many waiting tasks are on no page. It is not counted without `running`.
+  std::uint64_t omitted = 0;
+  CLUSTER_FIELDS(rows, last, omitted)
   friend bool operator==(const TaskPage&, const TaskPage&) = default;
 };
 // `ClusterStatus` describes the members.

@@ -75,8 +75,21 @@ Op<NewToken> issue_token(Call call, TokenOptions settings, ChangeOptions options
                      .aws_access_key_id = token->aws_access_key_id};
 }
 
+// Returns the last position of each gap in the range that the filter names, if it names one.
+std::vector<std::uint64_t> gaps_within(const std::vector<AuditRecord>& trail,
+                                       const AuditOptions& filter) {
+  std::vector<std::uint64_t> gaps;
+  if (filter.after == 0 && !filter.since) return gaps;
+  for (const AuditRecord& row : trail) {
+    if (row.last_evicted > filter.after && (!filter.since || row.at >= *filter.since))
+      gaps.push_back(row.last_evicted);
+  }
+  return gaps;
+}
+
 Op<std::vector<AuditEntry>> read_audit(Call call, AuditOptions filter) {
-  wire::GetAudit query{.limit = filter.limit};
+  const std::uint32_t limit = filter.limit.value_or(std::numeric_limits<std::uint32_t>::max());
+  wire::GetAudit query{.limit = limit};
   // Matching records may be anywhere in the trail.
   if (filter.after != 0 || filter.since || filter.only_refused || !filter.who.empty()) {
     query.limit = std::numeric_limits<std::uint32_t>::max();
@@ -84,6 +97,7 @@ Op<std::vector<AuditEntry>> read_audit(Call call, AuditOptions filter) {
   auto audit = co_await call.ask<wire::AuditRows>(query);
   if (!audit) co_return std::move(audit).error();
   std::vector<AuditRecord>& rows = audit->rows;
+  std::vector<std::uint64_t> gaps = gaps_within(rows, filter);
   // Each row takes over the earlier gaps, so that the filters cannot hide one.
   for (std::size_t i = 1; i < rows.size(); ++i) {
     if (rows[i].last_evicted == 0) rows[i].last_evicted = rows[i - 1].last_evicted;
@@ -94,8 +108,18 @@ Op<std::vector<AuditEntry>> read_audit(Call call, AuditOptions filter) {
            (filter.since && row.at < *filter.since);
   });
   // An export continues from its last entry, so it must skip none.
-  if (filter.after != 0 && rows.size() > filter.limit) rows.resize(filter.limit);
-  if (rows.size() > filter.limit) rows.erase(rows.begin(), rows.end() - filter.limit);
+  if (rows.size() > limit && filter.after != 0) {
+    rows.resize(limit);
+    std::erase_if(gaps, [&](auto gap) { return rows.empty() || gap > rows.back().position; });
+  } else if (rows.size() > limit) {
+    rows.erase(rows.begin(), rows.end() - limit);
+    std::erase_if(gaps, [&](auto gap) { return rows.empty() || gap < rows.front().position; });
+  }
+  if (!gaps.empty() && !filter.allow_missing) {
+    co_return Error{Errc::truncated,
+                    "the audit log has a gap: entries of this range were evicted, the last at " +
+                        std::to_string(gaps.back()) + "; export more often"};
+  }
   std::uint64_t previous = filter.after;
   for (AuditRecord& row : rows) {
     if (row.last_evicted <= previous) row.last_evicted = 0;

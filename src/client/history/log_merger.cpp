@@ -152,8 +152,7 @@ void LogMerger::on_matches(const Agent& agent, Output& output, const wire::LogMa
   const bool is_repeated =
       matches.is_refused && output.cursor.standard_error && options_.standard_output;
   if (!matches.problem.empty() && !is_repeated && !std::exchange(output.has_warned, true)) {
-    batch_.warnings.push_back("the output of " + task.task.value() +
-                              " is not complete: " + matches.problem);
+    report_gap("the output of " + task.task.value() + " is not complete: " + matches.problem);
   }
   if (matches.is_missing && output.has_run)
     removed_.on_missing(agent.target.id, task, output.ended_at);
@@ -214,7 +213,7 @@ std::optional<LogBatch> LogMerger::take_batch() {
     // Output older than a full tail would not have been part of it.
     const bool is_full = !was_caught_up && options_.tail == lines.size();
     const WallTime since = !is_full ? WallTime() : lines.empty() ? WallTime::max() : lines[0].at;
-    if (auto warning = removed_.take_warning(since)) batch_.warnings.push_back(*std::move(warning));
+    if (auto warning = removed_.take_warning(since)) report_gap(*std::move(warning));
   }
   if (was_caught_up && lines.empty() && batch_.skipped.empty() && batch_.warnings.empty())
     return std::nullopt;
@@ -301,12 +300,29 @@ std::optional<Error> LogMerger::failure() const {
 std::optional<Result<void>> LogMerger::result() const {
   if (auto error = failure()) return Result<void>(*std::move(error));
   if (!is_caught_up_) return std::nullopt;
-  if (!options_.follow) return Result<void>();
+  if (!options_.follow) return check_complete();
   const auto is_done = [](const auto& entry) { return entry.second.is_done; };
   for (const auto& [id, agent] : agents_) {
     if (!agent.is_failing && !std::ranges::all_of(agent.outputs, is_done)) return std::nullopt;
   }
-  return is_final_ ? std::optional(Result<void>()) : std::nullopt;
+  return is_final_ ? std::optional(check_complete()) : std::nullopt;
+}
+
+void LogMerger::report_gap(std::string what) {
+  has_gap_ = true;
+  batch_.warnings.push_back(std::move(what));
+}
+
+// An agent that has responded again has continued where it had stopped.
+Result<void> LogMerger::check_complete() const {
+  const auto silent =
+      std::ranges::count_if(agents_, [](const auto& entry) { return entry.second.is_failing; });
+  if (silent > 0) {
+    return Error{Errc::unreachable, "the search is not complete: it lacks the logs of " +
+                                        count_of(static_cast<std::size_t>(silent), "agent")};
+  }
+  if (!has_gap_) return {};
+  return Error{Errc::truncated, "the search is not complete: some logs could not be read in full"};
 }
 
 }  // namespace cluster::calls

@@ -79,6 +79,8 @@ class LogMerger {
   std::optional<Request> search_of(Agent&, std::size_t open_outputs) const;
   WallTime horizon() const;
   std::optional<Error> failure() const;
+  void report_gap(std::string what);
+  Result<void> check_complete() const;
 
   const LogSearchOptions options_;
   const std::optional<wire::JobSelector> jobs_;
@@ -89,6 +91,7 @@ class LogMerger {
   std::optional<Error> failure_;
   std::optional<Error> refusal_;
   std::optional<Error> outage_;
+  bool has_gap_ = false;
   Time poll_at_{};
   bool has_tasks_ = false;  // `on_tasks` was called.
   bool has_found_tasks_ = false;

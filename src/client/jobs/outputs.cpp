@@ -44,6 +44,14 @@ JobResults results_in(const JobRecord& job, const std::string& wanted) {
     if (wanted.empty() ? stage.settings.when == StageCondition::failed : stage.name != wanted)
       continue;
     all.tasks += job.tasks[i].size();
+    const bool is_needed = i >= job.stages.size() || !is_unneeded(job.stages[i]);
+    const auto succeeded = static_cast<std::size_t>(
+        std::ranges::count(job.tasks[i], JobTask::State::succeeded, &JobTask::state));
+    if (is_needed && succeeded < job.tasks[i].size() && all.problem.empty()) {
+      all.problem =
+          fmt::format("the results of {} are not complete: in stage {}, {} of {} succeeded",
+                      all.job, stage.name, succeeded, count_of(job.tasks[i].size(), "task"));
+    }
     for (std::uint32_t index = 0; index < job.tasks[i].size(); ++index) {
       const Bytes& result = job.tasks[i][index].output->result;
       if (!result.empty())
@@ -53,10 +61,12 @@ JobResults results_in(const JobRecord& job, const std::string& wanted) {
   return all;
 }
 
-Op<JobResults> read_job_results(Call call, std::string name, StageOptions options) {
+Op<JobResults> read_job_results(Call call, std::string name, ResultsOptions options) {
   const auto job = co_await find_job_to_read(call, name, options.stage);
   if (!job) co_return job.error();
-  co_return results_in(*job, options.stage);
+  JobResults all = results_in(*job, options.stage);
+  if (!all.problem.empty() && !options.allow_missing) co_return Error{Errc::not_found, all.problem};
+  co_return all;
 }
 
 Op<wire::AdminBody> ask_for_outputs(Call call, std::stop_source stop, admin::AgentTarget agent,
@@ -255,7 +265,7 @@ Op<std::map<AgentId, std::string>> needed_outputs(Call call) {
 
 namespace cluster {
 
-Op<JobResults> Client::results(std::string job, StageOptions options) const {
+Op<JobResults> Client::results(std::string job, ResultsOptions options) const {
   job = qualified_name(project_, job);
   return calls::start(*this, calls::read_job_results, std::move(job), std::move(options));
 }

@@ -264,12 +264,14 @@ void LogReader::on_chunk(const JobRef& ref, Task& task, bool standard_error,
   // A gap may also be at the very end. The last chunk is then empty and begins after the data that
   // was read.
   const bool has_gap = chunk.offset > output.offset && (!chunk.data.empty() || chunk.ended);
-  if (has_gap && !std::exchange(output.has_gap, true)) {
-    emit(LogEventKind::warning, ref, task,
-         "the output of " + task.key.task.value() +
-             " is not complete: its agent did not keep or could not store all of it")
-        .is_gap = true;
-    if (options_.lossless) gap_ = Error{Errc::truncated, events_.back().message};
+  if (chunk.lacks_start || (has_gap && !std::exchange(output.has_gap, true))) {
+    LogEvent& gap =
+        emit(LogEventKind::warning, ref, task,
+             "the output of " + task.key.task.value() +
+                 " is not complete: its agent did not keep or could not store all of it");
+    gap.is_gap = true;
+    gap.standard_error = standard_error;
+    gap_ = Error{Errc::truncated, gap.message};
   }
   WallTime written{};
   auto time = chunk.times.begin();

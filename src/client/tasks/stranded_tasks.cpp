@@ -20,7 +20,8 @@ Result<std::vector<TaskInfo>> find_stranded_tasks(const Client& client, TaskList
       absent[agent.id.value()] = &agent;
   }
   if (absent.empty()) return std::vector<TaskInfo>();
-  options.ended_max = all_ended_tasks;
+  options.ended_max.reset();
+  options.allow_missing = true;
   options.stranded_only = false;
   auto tasks = client.tasks(std::move(options)).get();
   if (!tasks) return tasks;

@@ -62,14 +62,26 @@ Op<wire::TaskRows> select_tasks_here(Call call, wire::SearchTasks request) {
 }  // namespace
 
 Op<wire::TaskRows> select_tasks(Call call, wire::SearchTasks request) {
+  auto all = co_await join_task_pages(call, request);
+  if (!all) co_return all.error();
+  co_return wire::TaskRows{std::move(all->rows)};
+}
+
+Op<wire::TaskPage> join_task_pages(Call call, wire::SearchTasks request) {
   const auto is_known = co_await masters_know(call, request);
   if (!is_known) co_return is_known.error();
-  if (!*is_known) co_return co_await select_tasks_here(call, request);
-  wire::TaskRows all;
+  wire::TaskPage all;
+  if (!*is_known) {
+    auto here = co_await select_tasks_here(call, request);
+    if (!here) co_return here.error();
+    all.rows = std::move(here->rows);
+    co_return all;
+  }
   for (;;) {
     auto page = co_await call.ask<wire::TaskPage>(request);
     if (!page) co_return page.error();
     std::ranges::move(page->rows, std::back_inserter(all.rows));
+    all.omitted += page->omitted;
     if (!page->last) break;
     request.after = page->last;
   }

@@ -20,6 +20,8 @@ enum class EndedTask : std::uint8_t { refused, allowed };
 // Reads all pages. With older masters it filters here, and may yield more than `limit` ended tasks
 // of a project.
 Op<wire::TaskRows> select_tasks(Call, wire::SearchTasks);
+// The same as one page, which also says how many waiting tasks the masters have left out.
+Op<wire::TaskPage> join_task_pages(Call, wire::SearchTasks);
 
 using operators::task_key_of;
 // Like `qualified_name`, but also for "FRAMEWORK/ID".

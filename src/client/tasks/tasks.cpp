@@ -1,4 +1,6 @@
 // The calls of `Client` that list, describe, kill and measure tasks.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -35,30 +37,41 @@ void keep_latest_ended(std::vector<wire::TaskRow>& rows, std::size_t ended_max) 
   });
 }
 
+Error truncated_queue(const wire::TaskPage& found) {
+  const auto listed = static_cast<std::uint64_t>(std::ranges::count_if(
+      found.rows, [](const wire::TaskRow& row) { return row.agent.empty(); }));
+  return Error{Errc::truncated,
+               fmt::format("only {} of {} waiting tasks are listed; `cluster jobs` counts them all",
+                           listed, listed + found.omitted)};
+}
+
 Op<std::vector<TaskInfo>> tasks_call(Call call, TaskListOptions options) {
+  const std::uint32_t ended_max = options.ended_max.value_or(all_ended_tasks);
   wire::SearchTasks request{
-      .job = JobId(options.job), .ended = !options.open_only, .limit = options.ended_max};
+      .job = JobId(options.job), .ended = !options.open_only, .limit = ended_max};
   std::vector<TaskInfo> tasks;
-  const auto add = [&tasks](const wire::TaskRows& found) {
+  const auto add = [&](const wire::TaskPage& found) -> Result<void> {
+    if (found.omitted > 0 && !options.allow_missing) return truncated_queue(found);
     tasks.reserve(tasks.size() + found.rows.size());
     for (const wire::TaskRow& row : found.rows) tasks.push_back(operators::info_of(row));
+    return {};
   };
   const bool is_scoped = options.job.empty() && !call.project().empty();
   if (is_scoped) request.project = call.project();
-  auto by_id = co_await select_tasks(call, request);
+  auto by_id = co_await join_task_pages(call, request);
   if (!by_id) co_return by_id.error();
-  if (is_scoped) keep_latest_ended(by_id->rows, options.ended_max);
-  add(*by_id);
+  if (is_scoped) keep_latest_ended(by_id->rows, ended_max);
+  if (auto added = add(*by_id); !added) co_return added.error();
   if (!tasks.empty() || options.job.empty()) co_return tasks;
-  const std::uint32_t jobs_max = options.open_only ? 1 : std::max(options.ended_max, 1000U);
+  const std::uint32_t jobs_max = options.open_only ? 1 : std::max(ended_max, 1000U);
   // The versions of a service are jobs with the same name.
   const auto jobs = co_await find_jobs(call, options.job, jobs_max);
   if (!jobs) co_return jobs.error();
   for (const JobRecord& job : *jobs) {
     request.job = job.spec.id;
-    const auto found = co_await select_tasks(call, request);
+    const auto found = co_await join_task_pages(call, request);
     if (!found) co_return found.error();
-    add(*found);
+    if (auto added = add(*found); !added) co_return added.error();
   }
   co_return tasks;
 }

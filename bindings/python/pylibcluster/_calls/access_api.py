@@ -40,7 +40,8 @@ class AccessApi(Group):
     host_privileges = Alias(SecretsCalls.host_privileges)
     #: Turns enforcement of the right "host" on or off. Existing jobs keep running as they are.
     enforce_host_privileges = Alias(SecretsCalls.enforce_host_privileges)
-    #: Lists who changed what, and what was refused, from the oldest record to the newest.
+    #: Lists who changed what, and what was refused, from the oldest record to the newest. Fails
+    #: with `truncated` if records after `after` or `since` were evicted.
     audit = Alias(SecretsCalls.audit)
     #: Lists the workloads whose identity depends on a user who is revoked or has lost their rights.
     lapsed_workloads = Alias(SecretsCalls.lapsed_workloads)

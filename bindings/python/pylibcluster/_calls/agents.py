@@ -85,7 +85,9 @@ class AgentsCalls(Caller):
         *,
         timeout: Seconds | None = None,
     ) -> api.DrainStatus:
-        """Waits until nothing depends on the agent. Fails with `failed` if it is not being drained."""
+        """Waits until nothing depends on the agent. Fails with `failed` if it is not being drained,
+        or if no other agent can take its `job_files`.
+        """
         return await self._call(api.DrainStatus, "wait_until_drained", timeout, {"agent": agent})
 
     async def deactivate_agent(

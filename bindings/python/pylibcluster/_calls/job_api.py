@@ -36,7 +36,7 @@ class JobApi(Group):
     #: it.
     retry = Alias(JobsCalls.retry_job)
     #: Yields the results of a batch's tasks: of one stage, or of all but those that handle
-    #: failures.
+    #: failures. Fails with `not_found` unless all of these tasks have succeeded.
     results = Alias(JobsCalls.results)
     #: Downloads the outputs of a batch to `directory`/STAGE, which must not exist and appears only
     #: when it is complete. An empty `directory` means the job's id.

@@ -34,7 +34,8 @@ class SyncAgentApi(Group):
     plan_drain = Alias(JobsCalls.plan_drain)
     #: Says which tasks, volumes and outputs still depend on the agent.
     drain_status = Alias(AgentsCalls.drain_status)
-    #: Waits until nothing depends on the agent. Fails with `failed` if it is not being drained.
+    #: Waits until nothing depends on the agent. Fails with `failed` if it is not being drained, or
+    #: if no other agent can take its `job_files`.
     wait_until_drained = Alias(AgentsCalls.wait_until_drained)
     #: Begins to drain all agents with an attribute ("cloud=a"), and keeps pools from adding such
     #: agents. Instances run until they are replaced, and volumes move with the tasks that use them.

@@ -80,7 +80,9 @@ class AgentsCalls(SyncCaller):
         return self._call(api.DrainStatus, "drain_status", timeout, {"agent": agent})
 
     def wait_until_drained(self, agent: str, *, timeout: Seconds | None = None) -> api.DrainStatus:
-        """Waits until nothing depends on the agent. Fails with `failed` if it is not being drained."""
+        """Waits until nothing depends on the agent. Fails with `failed` if it is not being drained,
+        or if no other agent can take its `job_files`.
+        """
         return self._call(api.DrainStatus, "wait_until_drained", timeout, {"agent": agent})
 
     def deactivate_agent(

@@ -382,14 +382,20 @@ class JobsCalls(SyncCaller):
         job: str,
         *,
         stage: str = "",
+        allow_missing: bool = False,
         timeout: Seconds | None = None,
     ) -> api.JobResults:
         """Yields the results of a batch's tasks: of one stage, or of all but those that handle
-        failures.
+        failures. Fails with `not_found` unless all of these tasks have succeeded.
 
-        `stage`: The name of a stage.
+        `stage`: Default: all stages but those that handle failures.
+        `allow_missing`: Reports missing results in `problem` instead of failing.
         """
-        return self._call(api.JobResults, "results", timeout, {"job": job, "stage": stage})
+        return self._call(api.JobResults, "results", timeout, {
+            "job": job,
+            "stage": stage,
+            "allow_missing": allow_missing,
+        })
 
     def download_outputs(
         self,

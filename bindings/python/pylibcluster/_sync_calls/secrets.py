@@ -359,18 +359,21 @@ class SecretsCalls(SyncCaller):
     def audit(
         self,
         *,
-        limit: int = 1000,
+        limit: int | None = None,
         since: datetime | None = None,
         after: int = 0,
         who: str = "",
         only_refused: bool = False,
+        allow_missing: bool = False,
         timeout: Seconds | None = None,
     ) -> list[api.AuditEntry]:
-        """Lists who changed what, and what was refused, from the oldest record to the newest.
+        """Lists who changed what, and what was refused, from the oldest record to the newest. Fails
+        with `truncated` if records after `after` or `since` were evicted.
 
-        `limit`: The latest records that match; with `after`, the earliest.
+        `limit`: Only the latest records that match; with `after`, the earliest. Default: all.
         `after`: Only records after this position.
         `who`: Only records whose author has this text in the name.
+        `allow_missing`: Accepts that records after `after` or `since` were evicted.
         """
         return self._call(list[api.AuditEntry], "audit", timeout, {
             "limit": limit,
@@ -378,4 +381,5 @@ class SecretsCalls(SyncCaller):
             "after": after,
             "who": who,
             "only_refused": only_refused,
+            "allow_missing": allow_missing,
         })

@@ -11,7 +11,8 @@ class SyncTaskApi(Group):
 
     __slots__ = ()
 
-    #: Lists the tasks that wait, run or have ended.
+    #: Lists the tasks that wait, run or have ended. Fails with `truncated` if more are waiting than
+    #: the masters list: 10,000 in all, or about 2,000 of one array.
     list = Alias(TasksCalls.tasks)
     #: Describes one task, with its specification and the times of its launch.
     get = Alias(TasksCalls.task)
@@ -31,10 +32,12 @@ class SyncTaskApi(Group):
     processes = Alias(TasksCalls.processes)
     #: Reads the output of a task, of all tasks of a job or service, or of a schedule's latest run.
     #: With `follow` it waits for the first run, and continues after failovers, retries and
-    #: deployments. If output of a last attempt cannot be read, it delivers the rest and then fails.
+    #: deployments. If output was rotated away, or that of a last attempt cannot be read, it
+    #: delivers the rest and then fails.
     logs = Alias(TasksCalls.logs)
     #: Searches the output of running and ended tasks on their agents, and merges the lines by time.
-    #: Agents that do not respond within 3 seconds are left out and named.
+    #: If output is missing, or an agent does not respond within 3 seconds, it delivers the rest and
+    #: then fails.
     search_logs = Alias(TasksCalls.search_logs)
     #: Lists a directory of the task's sandbox, sorted by name. An empty path is the sandbox itself.
     files = Alias(TasksCalls.files)

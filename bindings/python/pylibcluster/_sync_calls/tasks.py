@@ -16,23 +16,29 @@ class TasksCalls(SyncCaller):
         *,
         job: str = "",
         open_only: bool = False,
-        ended_max: int = 1000,
+        ended_max: int | None = None,
         stranded_only: bool = False,
+        allow_missing: bool = False,
         timeout: Seconds | None = None,
     ) -> list[api.TaskInfo]:
-        """Lists the tasks that wait, run or have ended.
+        """Lists the tasks that wait, run or have ended. Fails with `truncated` if more are waiting
+        than the masters list: 10,000 in all, or about 2,000 of one array.
 
         `job`: The id or name of a job, or a service. Default: all tasks.
         `open_only`: Omits tasks that have ended.
-        `ended_max`: Lists only this many ended tasks, the latest ones.
+        `ended_max`: Lists only this many ended tasks, the latest ones. Default: all that the
+        masters remember.
         `stranded_only`: Lists only tasks whose processes may still run on an unreachable agent,
         even if they count as lost. `ended_max` does not apply.
+        `allow_missing`: Accepts a list that has only the front of a long queue. Launched tasks are
+        never missing.
         """
         return self._call(list[api.TaskInfo], "tasks", timeout, {
             "job": job,
             "open_only": open_only,
             "ended_max": ended_max,
             "stranded_only": stranded_only,
+            "allow_missing": allow_missing,
         })
 
     def task(self, task: str, *, timeout: Seconds | None = None) -> api.TaskDescription:
@@ -147,8 +153,8 @@ class TasksCalls(SyncCaller):
     ) -> SyncStream[api.LogEvent]:
         """Reads the output of a task, of all tasks of a job or service, or of a schedule's latest
         run. With `follow` it waits for the first run, and continues after failovers, retries and
-        deployments. If output of a last attempt cannot be read, it delivers the rest and then
-        fails.
+        deployments. If output was rotated away, or that of a last attempt cannot be read, it
+        delivers the rest and then fails.
 
         `follow`: Waits for more output and for further tasks, until the task or job has ended or
         the service is removed. Default: ends at the current end of the output.
@@ -161,9 +167,8 @@ class TasksCalls(SyncCaller):
         `container`: One of the tasks' containers. Default: their own command.
         `agent_timeout`: How long an agent may fail to respond. With `follow`, the agent of a
         running task gets two minutes more, so that it can restart.
-        `lossless`: A gap makes the stream fail at its end. With `follow` and the right "kill",
-        tasks wait for this reader instead of dropping output that it has not read; see also
-        `TaskSettings::await_reader`.
+        `lossless`: With `follow` and the right "kill", tasks wait for this reader instead of
+        dropping output that it has not read; see also `TaskSettings::await_reader`.
         """
         return self._stream(api.LogEvent, "logs", timeout, {
             "name": name,
@@ -196,7 +201,8 @@ class TasksCalls(SyncCaller):
         timeout: Seconds | None = None,
     ) -> SyncStream[api.LogBatch]:
         """Searches the output of running and ended tasks on their agents, and merges the lines by
-        time. Agents that do not respond within 3 seconds are left out and named.
+        time. If output is missing, or an agent does not respond within 3 seconds, it delivers the
+        rest and then fails.
 
         `name`: A service, job, schedule or task. Default: all tasks of the client's project, or of
         all projects.

@@ -95,7 +95,7 @@ class DrainStatus:
     #: another.
     needed_backups: list[str] = field(default_factory=list)
     #: The outputs and failure logs that would be lost with the agent: "the outputs of job train". A
-    #: drain moves them. If nothing can take them, only `drain_agents` stays incomplete.
+    #: drain moves them, and is incomplete until then, unless `drain_agents` has forced it.
     job_files: str = ""
     #: Why they cannot move at present.
     job_files_problem: str = ""

@@ -183,6 +183,8 @@ class JobResults:
     #: The number of tasks in the stages, also of those without a result.
     tasks: int = 0
     results: list[TaskResult] = field(default_factory=list)
+    #: Why results may be missing. Empty: they are complete.
+    problem: str = ""
 
 
 @dataclass(slots=True, kw_only=True)

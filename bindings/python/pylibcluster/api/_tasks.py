@@ -86,7 +86,7 @@ class AgentUsage:
 
 @dataclass(slots=True, kw_only=True)
 class SkippedAgent:
-    """An agent that is missing from a result, because the request to it has failed."""
+    """An agent that is missing from a result, because it is not connected or has not responded."""
     agent: str = ""
     hostname: str = ""
     problem: str = ""

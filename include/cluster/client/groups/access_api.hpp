@@ -117,7 +117,8 @@ class AccessApi {
       ChangeOptions options = defaults_of<ChangeOptions>()) const {
     return client_.enforce_host_privileges(enforced, std::move(options));
   }
-  // Lists who changed what, and what was refused, from the oldest record to the newest.
+  // Lists who changed what, and what was refused, from the oldest record to the newest. Fails with
+  // `truncated` if records after `after` or `since` were evicted.
   Op<std::vector<AuditEntry>> audit(AuditOptions filter = defaults_of<AuditOptions>()) const {
     return client_.audit(std::move(filter));
   }

@@ -81,7 +81,8 @@ class AgentApi {
   Op<DrainStatus> drain_status(std::string agent) const {
     return client_.drain_status(std::move(agent));
   }
-  // Waits until nothing depends on the agent. Fails with `failed` if it is not being drained.
+  // Waits until nothing depends on the agent. Fails with `failed` if it is not being drained, or if
+  // no other agent can take its `job_files`.
   Op<DrainStatus> wait_until_drained(std::string agent) const {
     return client_.wait_until_drained(std::move(agent));
   }

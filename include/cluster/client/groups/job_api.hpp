@@ -77,9 +77,10 @@ class JobApi {
     return client_.retry_job(std::move(name), std::move(from), std::move(options));
   }
   // Yields the results of a batch's tasks: of one stage, or of all but those that handle failures.
+  // Fails with `not_found` unless all of these tasks have succeeded.
   Op<JobResults> results(
       std::string job,
-      StageOptions options = defaults_of<StageOptions>()) const {
+      ResultsOptions options = defaults_of<ResultsOptions>()) const {
     return client_.results(std::move(job), std::move(options));
   }
   // Downloads the outputs of a batch to `directory`/STAGE, which must not exist and appears only

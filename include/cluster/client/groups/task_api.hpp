@@ -34,7 +34,8 @@ class TaskApi {
  public:
   explicit TaskApi(Owner client) : client_(std::move(client)) {}
 
-  // Lists the tasks that wait, run or have ended.
+  // Lists the tasks that wait, run or have ended. Fails with `truncated` if more are waiting than
+  // the masters list: 10,000 in all, or about 2,000 of one array.
   Op<std::vector<TaskInfo>> list(TaskListOptions options = defaults_of<TaskListOptions>()) const {
     return client_.tasks(std::move(options));
   }
@@ -70,12 +71,14 @@ class TaskApi {
   }
   // Reads the output of a task, of all tasks of a job or service, or of a schedule's latest run.
   // With `follow` it waits for the first run, and continues after failovers, retries and
-  // deployments. If output of a last attempt cannot be read, it delivers the rest and then fails.
+  // deployments. If output was rotated away, or that of a last attempt cannot be read, it delivers
+  // the rest and then fails.
   Stream<LogEvent> logs(std::string name, LogsOptions options = defaults_of<LogsOptions>()) const {
     return client_.logs(std::move(name), std::move(options));
   }
   // Searches the output of running and ended tasks on their agents, and merges the lines by time.
-  // Agents that do not respond within 3 seconds are left out and named.
+  // If output is missing, or an agent does not respond within 3 seconds, it delivers the rest and
+  // then fails.
   Stream<LogBatch> search_logs(LogSearchOptions options = defaults_of<LogSearchOptions>()) const {
     return client_.search_logs(std::move(options));
   }

@@ -143,7 +143,7 @@ Result<std::vector<Container>> list_containers(const Scope& scope) {
   if (!stored) return stored.error();
   std::vector<Container> containers;
   if (stored->records.empty()) return containers;
-  auto listing = scope.client.tasks({.open_only = true});
+  auto listing = scope.client.tasks({.open_only = true, .allow_missing = true});
   containers.reserve(stored->records.size());
   for (const hosting::Record& record : stored->records) {
     auto container = decode_container(record.value, record.revision);

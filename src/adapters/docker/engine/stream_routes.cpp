@@ -26,12 +26,18 @@ Result<void> copy_task_log(const Client& client, const std::string& task, LogCop
   const bool shows_times = copy.options.timestamps;
   copy.options.timestamps = shows_times || copy.until != WallTime();
   std::array<bool, 2> is_within_line{};
+  std::array<bool, 2> has_data{};
+  // For an attached client, output that was dropped before its request is no gap.
+  const bool joins_late = copy.options.lossless && copy.options.since != WallTime();
   auto logs = client.logs(task, copy.options);
   for (bool has_begun = false;;) {
     const auto next = logs.next().get();
+    if (!next && joins_late && next.error().code == Errc::truncated) return {};
     if (!next) return next.error();
     if (!*next) return {};
     const LogEvent& event = **next;
+    has_data[event.standard_error ? 1 : 0] |= !event.data.empty();
+    if (event.is_gap && joins_late && !has_data[event.standard_error ? 1 : 0]) continue;
     if (event.is_gap && copy.options.lossless) return Error{Errc::truncated, event.message};
     if (event.is_gap && copy.options.standard_error) {
       out.write(true, "Warning: " + event.message + "\n");
@@ -66,8 +72,7 @@ void copy_container_log(const Client& client, const Container& container, const 
     part.options.follow = copy.options.follow && is_latest && container.is_running();
     const auto copied = copy_task_log(client, task, part, out);
     if (copied || !is_latest || copied.error().code == Errc::cancelled) continue;
-    if (copy.options.lossless) return out.fail(copied.error().context);
-    out.write(true, "Error grabbing logs: " + copied.error().context + "\n");
+    out.fail(copied.error().context);
   }
 }
 

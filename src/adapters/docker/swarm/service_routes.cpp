@@ -35,7 +35,8 @@ Result<Labels> addresses_of_services(const Scope& scope, const std::vector<Insta
                                      const std::string& only) {
   Labels of_services;
   if (instances.empty()) return of_services;
-  const auto tasks = scope.client.tasks({.job = only, .open_only = true}).get();
+  const auto tasks =
+      scope.client.tasks({.job = only, .open_only = true, .allow_missing = true}).get();
   if (!tasks) return tasks.error();
   Labels of_tasks;
   for (const TaskInfo& task : *tasks) of_tasks[task.id] = task.address;

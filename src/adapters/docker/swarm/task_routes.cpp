@@ -41,6 +41,22 @@ Json attachments_json(const std::vector<std::string>& ids, const std::string& ad
   return all;
 }
 
+// May also return other tasks. A long queue in the project must not hide those of the services.
+Result<std::vector<TaskInfo>> all_tasks_of(const Scope& scope,
+                                           const std::vector<SwarmService>& services) {
+  if (services.size() > 1) {
+    auto of_project = scope.client.tasks().get();
+    if (of_project || of_project.error().code != Errc::truncated) return of_project;
+  }
+  std::vector<TaskInfo> all;
+  for (const SwarmService& service : services) {
+    auto its = scope.client.tasks({.job = service.native.name}).get();
+    if (!its) return its;
+    std::ranges::move(*its, std::back_inserter(all));
+  }
+  return all;
+}
+
 // Lists the tasks of the services, the latest first. They point into `services`.
 Result<std::vector<SwarmTask>> list_swarm_tasks(const Scope& scope,
                                                 const std::vector<SwarmService>& services,
@@ -48,7 +64,7 @@ Result<std::vector<SwarmTask>> list_swarm_tasks(const Scope& scope,
   std::vector<SwarmTask> tasks;
   if (services.empty()) return tasks;
   const std::string only = services.size() == 1 ? services.front().native.name : "";
-  auto all = scope.client.tasks({.job = only, .ended_max = 10'000}).get();
+  auto all = all_tasks_of(scope, services);
   if (!all) return all.error();
   // This list is the later one, so a running task that it lacks is being stopped.
   const auto instances = scope.client.instances({.service = only}).get();

@@ -13,9 +13,16 @@ Result<Json> describe_cluster(const Call& call, const std::string& name) {
   if (!cluster) return cluster.error();
   const auto agents = call.client.agents().get();
   if (!agents) return agents.error();
-  const auto tasks = cluster->client.tasks({.open_only = true}).get();
+  const auto tasks = cluster->client.tasks({.open_only = true, .allow_missing = true}).get();
   if (!tasks) return tasks.error();
+  const auto active = cluster->client.search_jobs({.states = {"active"}}).get();
+  if (!active) return active.error();
   const auto running = std::ranges::count(*tasks, TaskState::running, &TaskInfo::state);
+  // Only the jobs count all waiting tasks.
+  std::int64_t pending = std::ranges::count_if(*tasks, [](const TaskInfo& task) {
+    return !task.agent.empty() && task.state != TaskState::running && !is_stopping(task);
+  });
+  for (const JobInfo& job : active->jobs) pending += static_cast<std::int64_t>(job.counts.waiting);
   const Json insights = {{"name", "containerInsights"}, {"value", "disabled"}};
   return Json{
       {"clusterArn", cluster->arn()},
@@ -24,8 +31,7 @@ Result<Json> describe_cluster(const Call& call, const std::string& name) {
       {"registeredContainerInstancesCount",
        std::ssize(*agents) - std::ranges::count(*agents, AgentPresence::gone, &AgentInfo::state)},
       {"runningTasksCount", running},
-      {"pendingTasksCount",
-       std::ssize(*tasks) - running - std::ranges::count_if(*tasks, is_stopping)},
+      {"pendingTasksCount", pending},
       {"activeServicesCount", cluster->project.services},
       {"tags", json_of(tags_in(note_in(cluster->project.notes)))},
       {"settings", Json::array({insights})},

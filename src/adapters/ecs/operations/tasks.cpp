@@ -113,6 +113,26 @@ Result<std::map<std::string, Json>> tasks_by_job(const EcsCluster& cluster) {
   return jobs;
 }
 
+// May also return other tasks. Of the waiting ones, ECS shows only those with an id, and a long
+// queue must not hide these.
+Result<std::vector<TaskInfo>> tasks_of_jobs(const EcsCluster& cluster,
+                                            const std::map<std::string, Json>& jobs,
+                                            bool open_only) {
+  auto tasks = cluster.client.tasks({.open_only = open_only}).get();
+  if (tasks || tasks.error().code != Errc::truncated) return tasks;
+  tasks = cluster.client.tasks({.open_only = open_only, .allow_missing = true}).get();
+  if (!tasks) return tasks;
+  std::set<std::string> listed;
+  for (const TaskInfo& task : *tasks) listed.insert(task.job);
+  for (const auto& [job, fixed] : jobs) {
+    if (!fixed.contains("id") || listed.contains(job)) continue;
+    const auto its = cluster.client.tasks({.job = job, .open_only = true}).get();
+    if (!its && its.error().code != Errc::not_found) return its;
+    if (its) tasks->insert(tasks->end(), its->begin(), its->end());
+  }
+  return tasks;
+}
+
 }  // namespace
 
 Result<Json> describe_task(const EcsCluster& cluster, const std::string& id) {
@@ -179,10 +199,10 @@ Result<Json> list_tasks(const Call& call) {
       {"startedBy", call.in.text("startedBy")},
       {"launchType", read_choice(call.in, "launchType", "EC2 FARGATE EXTERNAL MANAGED_INSTANCES")},
       {"group", service.empty() ? "" : "service:" + service}};
-  const auto tasks = cluster->client.tasks({.open_only = status != "STOPPED"}).get();
-  if (!tasks) return tasks.error();
   const auto jobs = tasks_by_job(*cluster);
   if (!jobs) return jobs.error();
+  const auto tasks = tasks_of_jobs(*cluster, *jobs, status != "STOPPED");
+  if (!tasks) return tasks.error();
   std::map<std::string, Json> arns;
   std::map<std::string, std::set<std::string>> retired;  // The keys are jobs.
   for (const TaskInfo& task : *tasks) {

@@ -31,23 +31,6 @@ std::optional<TaskKey> end_of_task_page(std::vector<KnownTask> tasks) {
   return std::nullopt;
 }
 
-// One waiting task of a truncated list carries the total, on whichever page it is.
-void mark_truncated_list(wire::TaskPage& page, const View& view, const wire::SearchTasks& request,
-                         const registry::CallerRights& rights) {
-  // The scheduler truncates neither a queue nor an array to fewer rows.
-  constexpr std::size_t truncated_rows_min = 1000;
-  if (view.waiting.size() < truncated_rows_min) return;
-  if (page.rows.empty() || !page.rows.front().agent.empty()) return;
-  std::vector<std::string> jobs;
-  if (request.job) jobs.push_back(request.job.value());
-  const WaitingCount waiting = waiting_count_of(view, rights, jobs, request.project);
-  const auto row = std::ranges::find(page.rows, waiting.last, &wire::TaskRow::key);
-  if (!waiting.is_truncated() || row == page.rows.end()) return;
-  row->why_typed = wire::typed_reason_of(*row);
-  row->why_typed.values["waiting_total"] = std::to_string(waiting.total);
-  row->why += "; " + waiting.notice();
-}
-
 wire::TaskPage task_page(const View& view, const wire::SearchTasks& request,
                          const registry::CallerRights& rights) {
   const TasksOfView tasks(view, rights);
@@ -76,7 +59,11 @@ wire::TaskPage task_page(const View& view, const wire::SearchTasks& request,
   page.rows.reserve(found.size());
   for (const KnownTask& task : found) page.rows.push_back(tasks.row(task));
   // The demand, which asks for no running tasks, takes its totals from the jobs.
-  if (request.running) mark_truncated_list(page, view, request, rights);
+  if (request.running && !request.after) {
+    std::vector<std::string> jobs;
+    if (request.job) jobs.push_back(request.job.value());
+    page.omitted = count_unlisted_tasks(view, rights, jobs, request.project);
+  }
   return page;
 }
 

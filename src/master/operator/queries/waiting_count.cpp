@@ -26,13 +26,21 @@ WaitingCount waiting_count_of(const View& view, const registry::CallerRights& ri
   const TasksOfView tasks(view, rights);
   tasks.each({.launched = false, .history_max = 0, .project = project}, [&](const KnownTask& task) {
     const std::optional<JobRef>& ref = task.job();
-    if (sorted_jobs.empty() || (ref && std::ranges::binary_search(sorted_jobs, ref->job.value()))) {
+    if (sorted_jobs.empty() || (ref && std::ranges::binary_search(sorted_jobs, ref->job.value())))
       ++count.listed;
-      if (count.last < task.key()) count.last = task.key();
-    }
     return true;
   });
   return count;
+}
+
+std::uint64_t count_unlisted_tasks(const View& view, const registry::CallerRights& rights,
+                                   const std::vector<std::string>& sorted_jobs,
+                                   const std::string& project) {
+  // The scheduler truncates neither a queue nor an array to fewer rows.
+  constexpr std::size_t truncated_rows_min = 1000;
+  if (view.waiting.size() < truncated_rows_min) return 0;
+  const WaitingCount count = waiting_count_of(view, rights, sorted_jobs, project);
+  return count.is_truncated() ? count.total - count.listed : 0;
 }
 
 }  // namespace cluster::operators

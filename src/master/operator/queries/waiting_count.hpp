@@ -13,7 +13,6 @@ namespace cluster::operators {
 struct WaitingCount {
   std::uint64_t listed = 0;
   std::uint64_t total = 0;
-  TaskKey last{};  // The greatest key that is listed.
 
   bool is_truncated() const { return listed < total; }
   std::string notice() const;
@@ -23,5 +22,9 @@ struct WaitingCount {
 WaitingCount waiting_count_of(const View&, const registry::CallerRights&,
                               const std::vector<std::string>& sorted_jobs,
                               const std::string& project = {});
+// Returns how many of these the view has no row for. It counts nothing if the queue is short.
+std::uint64_t count_unlisted_tasks(const View&, const registry::CallerRights&,
+                                   const std::vector<std::string>& sorted_jobs,
+                                   const std::string& project = {});
 
 }  // namespace cluster::operators

@@ -41,7 +41,7 @@ void Downloads::read_next(const Pointer& download) {
 
 void Downloads::pass_on(const Pointer& download, Result<wire::LogChunk> chunk) {
   if (!chunk) {
-    return download->stream ? download->stream->close() : download->call.refuse(chunk.error());
+    return download->stream ? download->stream->abort() : download->call.refuse(chunk.error());
   }
   std::string data(chunk->data.view());
   download->next.offset = chunk->offset + data.size();

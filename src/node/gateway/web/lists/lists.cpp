@@ -10,6 +10,7 @@
 #include "api/lists/lists.hpp"
 #include "cluster/project_names.hpp"
 #include "master/operator/queries/view_counts.hpp"
+#include "master/operator/queries/waiting_count.hpp"
 #include "node/gateway/web/lists/agent_list.hpp"
 #include "node/gateway/web/lists/row_json.hpp"
 #include "node/gateway/web/lists/selection.hpp"
@@ -23,6 +24,7 @@ struct PageResponse {
   std::size_t total;
   std::size_t matched;
   std::uint64_t position;
+  std::uint64_t omitted = 0;
   RawJson rows{};
 };
 
@@ -38,8 +40,8 @@ constexpr std::array<std::string_view, 11> list_names = {
 
 // `write_row` writes the fields of the row with this index in the page.
 std::string page_json(std::size_t total, const ChosenRows& chosen, const operators::View& view,
-                      const auto& write_row) {
-  PageResponse page{total, chosen.matched, view.state.applied.value()};
+                      const auto& write_row, std::uint64_t omitted = 0) {
+  PageResponse page{total, chosen.matched, view.state.applied.value(), omitted};
   JsonWriter out(page.rows.json);
   out.open_array();
   for (std::size_t i = 0; i < chosen.page.size(); ++i) {
@@ -160,9 +162,15 @@ Result<std::string> tasks_page(const Parameters& parameters, const operators::Vi
   std::size_t total = tasks.total();
   if (view.has_only_named_waiting || (view.waiting.empty() && parameters.contains("state")))
     total = total - tasks.waiting() + operators::tally_jobs(view, rights).waiting_tasks;
-  return page_json(total, chosen, view, [&](JsonWriter& out, std::size_t i) {
+  const auto write_row = [&](JsonWriter& out, std::size_t i) {
     write_fields(out, list, i, wanted->fields);
-  });
+  };
+  const auto state = parameters.find("state");
+  const bool has_waiting = state == parameters.end() || state->second.empty() ||
+                           state->second.find("waiting") != std::string::npos;
+  return page_json(
+      total, chosen, view, write_row,
+      has_waiting ? operators::count_unlisted_tasks(view, rights, selected_jobs(*wanted)) : 0);
 }
 
 // As in `cluster audit`, `refused` may be a flag, and a user's name also matches their credentials.
@@ -200,10 +208,13 @@ Result<std::string> audit_page(Parameters parameters, const operators::View& vie
 const FieldTable<PageResponse>& page_table() {
   using Row = PageResponse;
   static const auto& table = *new FieldTable<Row>(
-      "", "One page of a list. `matched` counts the rows that pass the filters.",
+      "",
+      "One page of a list. `matched` counts the rows that pass the filters. `omitted` counts the "
+      "waiting tasks at the end of a long queue, which are on no page.",
       {{"total", &Row::total},
        {"matched", &Row::matched},
        {"position", &Row::position},
+       {"omitted", &Row::omitted},
        {"rows", &Row::rows}});
   return table;
 }

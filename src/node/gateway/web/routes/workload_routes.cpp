@@ -97,7 +97,7 @@ void add_job_routes(RouteTable& table) {
       .returns("JobDetails");
   table.get("jobs/{job}/results", "results", "Read the results of a batch")
       .needs(Right::output)
-      .calls("stage");
+      .calls("stage allow_missing");
   table.post("jobs/{id}/stop", "stop_job", "Stop a job")
       .sends(wire::StopJobRequest())
       .takes(dry_run_parameter);
