@@ -8,10 +8,11 @@
 
 #include "cluster/log.hpp"
 #include "registry/key_log.hpp"
+#include "replog/recovery/revision_floor.hpp"
 
 namespace cluster::registry {
 
-inline constexpr ByteView key_mark = "keys";
+using replog::key_mark;
 
 inline Bytes mark_key_entry(const Bytes& command) {
   std::string marked;

@@ -4,6 +4,7 @@
 
 #include "registry/digests/digest_watch.hpp"
 #include "registry/service/key_listener.hpp"
+#include "replog/recovery/revision_floor.hpp"
 
 namespace cluster {
 
@@ -134,6 +135,8 @@ void Registry::Core::end_all(const Error& why, News& news) {
 // Applying.
 
 void Registry::Core::apply_entry(const Entry& entry, Time now, News& news) {
+  if (const auto floor = replog::decode_revision_floor(entry.data.view()))
+    return state.raise_revision(entry.position, Revision(*floor));
   auto commands = registry::decode_key_entry(entry.data);
   if (!commands && commands.error().code == Errc::unsupported) {
     logger.error("stopped at an entry of a newer version", "position", entry.position, "why",

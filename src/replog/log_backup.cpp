@@ -116,7 +116,8 @@ class RunningBackup : public std::enable_shared_from_this<RunningBackup> {
                    .term = std::max({core.leadership().term, core.settled_term(),
                                      term_of(core.acceptor().promised())}),
                    .taken_at = host_.wall_now(),
-                   .content = driver.identity().content};
+                   .content = driver.identity().content,
+                   .members = core.configuration().ids()};
     if (reach_ == BackupReach::local) {
       for (Position at = core.chosen_end(); at < core.acceptor().end(); at = at.next()) {
         if (auto entry = core.acceptor().window().find(at))

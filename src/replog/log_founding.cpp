@@ -8,6 +8,9 @@
 #include "cluster/log.hpp"
 #include "replog/founding.hpp"
 #include "replog/opened_log.hpp"
+#include "replog/recovery/backup_restore.hpp"
+#include "replog/recovery/revision_floor.hpp"
+#include "replog/recovery/stream_file.hpp"
 #include "replog/replica_recovery.hpp"
 #include "replog/replica_restore.hpp"
 #include "replog/storage/disks.hpp"
@@ -27,8 +30,16 @@ Result<void> check_has_no_replica(runtime::Host& host, LogOptions options) {
   return had->configuration.is_empty() ? Result<void>{} : already_founded_error(options.directory);
 }
 
+// The restore itself reports a backup that cannot be read.
+NodeId default_restored_id(const std::string& path) {
+  StreamFileReader file(path);
+  const auto head = BackupReader(file).begin();
+  return !head || check_not_removed(*head, NodeId(1)) ? NodeId(1) : unused_member_id(*head);
+}
+
 Result<void> restore_directory(runtime::Host& host, const std::string& path, LogOptions& options) {
-  if (!options.self) options.self = options.members.size() == 1 ? options.members[0].id : NodeId(1);
+  if (!options.self)
+    options.self = options.members.size() == 1 ? options.members[0].id : default_restored_id(path);
   if (options.self.value() > member_id_max) {
     return Error{Errc::invalid_argument,
                  "LogOptions::self is not in 1.." + std::to_string(member_id_max)};
@@ -37,6 +48,7 @@ Result<void> restore_directory(runtime::Host& host, const std::string& path, Log
   auto backup = ReplicaRestore::check(path, options, options.listen, LogId{});
   if (!backup) return std::move(backup).error();
   const BackupHead& head = backup->head();
+  if (auto fits = check_not_removed(head, options.self); !fits) return fits;
   if (!options.cluster) options.cluster = head.cluster;
   options.members.clear();
   options.join.clear();
@@ -47,8 +59,9 @@ Result<void> restore_directory(runtime::Host& host, const std::string& path, Log
   if (!had) return std::move(had).error();
   if (!had->configuration.is_empty()) return already_founded_error(options.directory);
   // A restore overwrites what an interrupted one has left within its own positions.
+  const Position last = has_revisions(head.content) ? head.end.next() : head.end;
   if (had->kept_from > head.first ||
-      (!had->entries.empty() && had->entries.back().position > head.end)) {
+      (!had->entries.empty() && had->entries.back().position > last)) {
     return Error{
         Errc::conflict,
         options.directory + " holds an unfinished restore of another backup: delete the directory"};

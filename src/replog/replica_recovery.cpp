@@ -98,6 +98,7 @@ Result<std::vector<Change>> changes_to_recover(const OpenedLog& opened, const Lo
   const Ballot ballot{.round = round + founding.value % rounds_drawn, .member = options.self};
   auto open = settle_open({{options.self, had.entries}}, chosen.end, chosen.term, ballot);
   if (!open) return std::move(open).error();
+  append_revision_floor(*open, options.content, now);
 
   record.founding = founding;
   record.is_second_log = false;

@@ -1,5 +1,6 @@
 #include "replog/replica_restore.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -49,6 +50,10 @@ class SpaceCheckedReader final : public SnapshotReader {
   std::size_t unchecked_ = 0;
   Result<void> status_;
 };
+
+bool has_removed_members(const BackupHead& head) {
+  return !head.members.empty() && std::ranges::max(head.members).value() > head.members.size();
+}
 
 Error error_in_backup(const std::string& path, const Error& why) {
   return reasons::reworded(why, path + ": " + why.context);
@@ -154,7 +159,11 @@ Result<void> ReplicaRestore::write(
   const std::uint64_t round = successor_round(former.round, options_.content, host.wall_now());
   const Ballot ballot{.round = round + host.random_seed() % rounds_drawn,
                       .member = made.identity().member};
-  auto restored = restore_parts(in, head_, made, ballot, host.random_seed(), put_snapshot);
+  Succession succession{.ballot = ballot, .seed = host.random_seed(), .now = host.wall_now()};
+  // The members of a host's log have the ids of their hosts.
+  if (!log_ && has_removed_members(head_))
+    succession.ids_end = NodeId(std::ranges::max(head_.members).value() + 1);
+  auto restored = restore_parts(in, head_, made, succession, put_snapshot);
   return restored ? Result<void>{} : error_in_backup(path_, restored.error());
 }
 

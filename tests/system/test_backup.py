@@ -75,7 +75,7 @@ class BackupTest(unittest.TestCase):
                                   "--json", check=True).stdout)
         self.start(base, "made", "--dir", f"{base}/made")
         status = ask(endpoint, "status", "--wait", f"{60 * SLOWNESS:.0f}s")
-        self.assertEqual(status["leader"], 1)
+        self.assertEqual(status["leader"], made["member"])
         return endpoint, made
 
     def test_a_backup_of_a_busy_cluster_is_of_one_moment_and_becomes_a_new_cluster(self):
@@ -125,6 +125,54 @@ class BackupTest(unittest.TestCase):
         # there.
         jobs = {row["id"] for row in ask(endpoint, "jobs")}
         self.assertEqual(jobs, {row["id"] for row in told[0]["jobs"]})
+
+    def test_fencing_tokens_grow_across_restores_and_recoveries(self) -> None:
+        base = self.folder()
+        endpoint = f"127.0.0.1:{free_ports(1)[0]}"
+        master = self.start(base, "0", "--id", "1", "--members", f"1={endpoint}", "--cluster-id",
+                            "c0ffee", "--dir", f"{base}/0")
+
+        def token() -> int:
+            return int(program("lock", "--master", endpoint, "--insecure", "--timeout", f"{60 * SLOWNESS:.0f}s",
+                               "db", "--", "printenv", "CLUSTER_FENCE", check=True).stdout)
+
+        tokens = [token()]
+        ask(endpoint, "backup", f"{base}/backup")
+        steps = (["restore", f"{base}/backup"], ["restore", f"{base}/backup"],
+                 ["recover", f"{base}/1", "--force-new-cluster"])
+        for number, step in enumerate(steps, 1):
+            tokens += [token(), token()]
+            master.kill()
+            program(*step, "--dir", f"{base}/{number}", "--listen", endpoint, check=True)
+            master = self.start(base, str(number), "--dir", f"{base}/{number}")
+        tokens.append(token())
+
+        self.assertEqual(tokens, sorted(set(tokens)))
+        self.assertLess(tokens[-1], 2**53)
+
+    def test_a_restore_revives_no_removed_master(self) -> None:
+        base = self.folder()
+        cluster = Cluster("--masters", "3", "--agents", "0")
+        self.addCleanup(cluster.remove)
+        cluster("members", "remove", "1", check=True)
+        cluster.kill("master-1")
+        cluster("backup", f"{base}/backup", check=True)
+        endpoint = f"127.0.0.1:{free_ports(1)[0]}"
+        restore = ("restore", f"{base}/backup", "--json", "--dir", f"{base}/new", "--listen", endpoint)
+        self.assertIn("member 1 was removed", program(*restore, "--id", "1").stderr)
+
+        member = json.loads(program(*restore, check=True).stdout)["member"]
+
+        self.assertEqual(member, 101)
+        certificates = f"{cluster.directory}/certs"
+        program("certs", "member", certificates, "--id", "101", "--host", "127.0.0.1", check=True)
+        master = subprocess.Popen([PROGRAM, "master", "--dir", f"{base}/new", "--http", "off",
+                                   "--certs", f"{certificates}/member-101"], stderr=subprocess.DEVNULL)
+        self.addCleanup(master.wait)
+        self.addCleanup(master.kill)
+        program("jobs", "--master", endpoint, "--certs", f"{certificates}/member-101", check=True)
+        refused = program("jobs", "--master", endpoint, "--certs", f"{certificates}/member-1")
+        self.assertIn("member 1 was removed", refused.stderr)
 
     def test_an_agent_follows_repeated_restores_and_refuses_the_replaced_master(self):
         base = self.folder()

@@ -511,7 +511,7 @@ class KeptTest(unittest.TestCase):
                 check=True)
         self.start(base, "made", "--dir", f"{base}/made")
         restored = self.place(restored_endpoint)
-        self.assertEqual(state(restored), before)
+        self.assertEqual(state(restored)[1:], before[1:])
         self.assertGreater(json.loads(kv(restored, "put", "new", "x", "--json",
                                          check=True).stdout)["revision"], before[0])
 

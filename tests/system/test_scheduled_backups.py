@@ -302,7 +302,7 @@ class RestoredMastersTest(BackupTest):
         [master] = json.loads(Path(self.cluster.directory, "cluster.json").read_text())["masters"]
         self.cluster.kill("master-1")
         restored = self.cluster.base + "/restored"
-        program("restore", backup, "--dir", restored, "--listen", master["endpoint"], check=True)
+        program("restore", backup, "--dir", restored, "--listen", master["endpoint"], "--id", "1", check=True)
         with open(self.cluster.directory + "/log/restored.log", "wb") as log:
             process = subprocess.Popen([PROGRAM, "master", "--dir", restored, "--certs", self.cluster.directory + "/certs/member-1"],
                                        stdout=log, stderr=log)

@@ -190,7 +190,7 @@ class StaleCopyTest(VolumeTest):
         [master] = json.loads(pathlib.Path(directory, "cluster.json").read_text())["masters"]
         os.kill(master["pid"], signal.SIGKILL)
         restored = self.cluster.base + "/restored"
-        program("restore", backup, "--dir", restored, "--listen", master["endpoint"], check=True)
+        program("restore", backup, "--dir", restored, "--listen", master["endpoint"], "--id", "1", check=True)
         with open(directory + "/log/restored.log", "wb") as log:
             process = subprocess.Popen([PROGRAM, "master", "--dir", restored, "--certs", directory + "/certs/member-1"],
                                        stdout=log, stderr=log)

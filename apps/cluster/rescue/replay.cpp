@@ -74,6 +74,10 @@ Result<void> Replay::apply(const std::vector<Entry>& entries, At& at) {
   for (const Entry& entry : entries) {
     ++at.entries;
     if (auto marked = registry::marked_key_entry(entry.data)) {
+      if (const auto floor = replog::decode_revision_floor(marked->view())) {
+        at.state.keys.raise_revision(entry.position, Revision(*floor));
+        continue;
+      }
       auto commands = registry::decode_key_entry(*marked);
       if (!commands) {
         ++at.skipped;

@@ -18,7 +18,7 @@ struct RestoreOptions {
   std::string file;
   std::string directory;  // Empty: only check the file.
   std::string listen;     // HOST:PORT of the new cluster's first master.
-  std::uint64_t id = 1;
+  std::uint64_t id = 0;   // 0: an unused one.
   bool json = false;
 };
 
@@ -94,10 +94,12 @@ int cmd_restore(const RestoreOptions& options) {
   }
   auto reader = replog::StreamFileReader::open(options.file);
   if (!reader) return fail(reader.error());
+  const NodeId member =
+      options.id != 0 ? NodeId(options.id) : replog::unused_member_id(checked->head);
   auto restored = replog::restore_backup(**reader,
                                          {.directory = options.directory,
                                           .cluster = ClusterUid(random_number() | 1),
-                                          .member = NodeId(options.id),
+                                          .member = member,
                                           .endpoint = *listen,
                                           .seed = random_number(),
                                           .store_bytes_max = LogOptions{}.store_bytes_max},
@@ -127,12 +129,14 @@ int cmd_restore(const RestoreOptions& options) {
     return 0;
   }
   std::printf(
-      "%s\n"
+      "%s"
+      "With certificates that you manage, it needs one for its id: `cluster certs member --id "
+      "%s`.\n\n"
       "Do not start masters of the old cluster again: agents and clients would use them.\n"
       "%s\n"
       "If `cluster create` made the old cluster, start this one with\n"
       "`cluster create --dir DIR --secrets-key FILE` instead, and let the others join.\n",
-      how_to_start(options.directory).c_str(), unknown_volumes_warning);
+      how_to_start(options.directory).c_str(), to_field(member).c_str(), unknown_volumes_warning);
   remind_of_secrets_key(backup);
   return 0;
 }
@@ -150,7 +154,11 @@ void add_restore(CliCommand program) {
       "--dir", options->directory, "A new or empty directory for the new cluster's first master");
   const CliOption listen =
       command.option("--listen", options->listen, "HOST:PORT of the new cluster's first master");
-  command.number("--id", options->id, "Its member id", 1, 65'535).needs(directory).shows_default();
+  command
+      .number("--id", options->id,
+              "Keep the id of this former master, and so its certificate; default: an unused id", 1,
+              65'535)
+      .needs(directory);
   directory.needs(listen);
   listen.needs(directory);
   command.json(options->json);

@@ -33,6 +33,9 @@ class LiveBackup {
                             .term = begun->term,
                             .taken_at = call_.host().wall_now(),
                             .content = LogContent::node};
+    const auto status = ask<wire::MasterStatus>(wire::GetStatus{});
+    if (!status) return status.error();
+    for (const wire::MasterRow& member : status->members) head.members.push_back(member.id);
     if (begun->snapshot) head.snapshot = {begun->snapshot->size, begun->snapshot->checksum};
     replog::BackupWriter out(to);
     auto put = out.begin(head);

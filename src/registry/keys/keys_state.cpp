@@ -30,6 +30,14 @@ KeysApplied KeysState::apply(Position at, const KeyCommand& command) {
   return {.answer = std::move(answer), .first_change = first_change, .end_change = end_change};
 }
 
+void KeysState::raise_revision(Position at, Revision floor) {
+  constexpr std::uint64_t step = std::uint64_t{1} << 32;
+  CLUSTER_CHECK(at >= applied_, "entries are applied in order", at, applied_);
+  applied_ = at;
+  revision_ = floor > revision_ ? floor : Revision(revision_.value() + step);
+  compacted_ = revision_;
+}
+
 // A put spends most of its time waiting for memory.
 void KeysState::fetch_ahead(const KeyCommand& command) const {
   const auto* put = std::get_if<PutKey>(&command.body);

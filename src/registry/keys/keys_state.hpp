@@ -81,6 +81,11 @@ class KeysState {
     }
   }
 
+  // Applies the first entry after a restore or recovery. The revision rises to `floor`, or by a
+  // large step if it is there already. Older revisions become unreadable, because callers may know
+  // others by the same numbers.
+  void raise_revision(Position at, Revision floor);
+
   Position applied() const { return applied_; }
   Revision revision() const { return revision_; }
   // Returns the oldest readable revision. Watches can start from the next one.

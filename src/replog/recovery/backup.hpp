@@ -41,6 +41,7 @@ struct BackupHead {
   std::optional<Snapshot> snapshot;
   // False: an earlier release wrote it, which also backed up replicas that lack the data.
   bool is_vouched = true;
+  std::vector<NodeId> members{};  // Empty: an earlier release wrote it.
 
   friend bool operator==(const BackupHead&, const BackupHead&) = default;
 };

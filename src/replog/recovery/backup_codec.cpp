@@ -23,6 +23,10 @@ void write_part(backup::Part::Builder out, const BackupHead& head) {
   to.setTakenAt(wire::to_wire(head.taken_at));
   to.setContent(static_cast<std::uint8_t>(head.content));
   to.setIsVouched(head.is_vouched);
+  if (!head.members.empty()) {
+    auto members = to.initMembers(wire::list_size(head.members));
+    for (unsigned i = 0; i < members.size(); ++i) members.set(i, head.members[i].value());
+  }
   to.setHasSnapshot(head.snapshot.has_value());
   if (!head.snapshot) return;
   to.setSnapshotSize(head.snapshot->size);
@@ -67,6 +71,10 @@ BackupHead read_head(Decoding& decoding, backup::Head::Reader in) {
                   .is_vouched = in.getIsVouched()};
   if (in.getVersion() != version) {
     decoding.fail("its version " + std::to_string(in.getVersion()) + " is not known here");
+  }
+  for (const std::uint64_t id : in.getMembers()) {
+    if (id == 0 || id > member_id_max) decoding.fail("it names an impossible member");
+    head.members.emplace_back(id);
   }
   if (in.getHasSnapshot()) {
     head.snapshot = {.size = in.getSnapshotSize(), .checksum = in.getSnapshotChecksum()};

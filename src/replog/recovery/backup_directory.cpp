@@ -66,7 +66,8 @@ Result<BackupHead> back_up_directory(const std::string& directory, WallTime now,
                   .decided_end = decided,
                   .term = std::max(open->term, term_of(recovered.promised)),
                   .taken_at = now,
-                  .content = found->directory.identity.content};
+                  .content = found->directory.identity.content,
+                  .members = recovered.configuration.ids()};
   if (*snapshot) head.snapshot = {(*snapshot)->size, (*snapshot)->checksum};
 
   BackupWriter out(to);

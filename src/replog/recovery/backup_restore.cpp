@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "replog/recovery/revision_floor.hpp"
 #include "replog/recovery/successor_round.hpp"
 
 namespace cluster::replog {
@@ -74,11 +75,33 @@ Result<Bytes> BackupSnapshotReader::read(std::size_t bytes_max) {
   return Bytes(std::move(taken));
 }
 
+// The ids of a restored log begin at 101, 201 and so on.
+NodeId unused_member_id(const BackupHead& head) {
+  constexpr std::uint64_t step = 100;
+  NodeId highest = head.member;
+  for (const NodeId member : head.members) highest = std::max(highest, member);
+  const std::uint64_t round = (highest.value() + step + step / 2) / step * step + 1;
+  return NodeId(
+      std::min<std::uint64_t>(round < member_id_max ? round : highest.value() + 1, member_id_max));
+}
+
+Result<void> check_not_removed(const BackupHead& head, NodeId member) {
+  const bool was_given_out =
+      std::ranges::any_of(head.members, [member](NodeId one) { return one > member; });
+  if (!was_given_out || std::ranges::count(head.members, member) > 0) return {};
+  return Error{Errc::invalid_argument,
+               "member " + to_field(member) +
+                   " was removed before the backup, and its certificate would be valid again; take "
+                   "the id " +
+                   to_field(unused_member_id(head))};
+}
+
 Result<RestoredCluster> restore_backup(SnapshotReader& backup, const NewClusterOptions& options,
                                        WallTime now) {
   BackupReader in(backup);
   auto head = in.begin();
   if (!head) return std::move(head).error();
+  if (auto fits = check_not_removed(*head, options.member); !fits) return std::move(fits).error();
   NewClusterOptions to = options;
   to.content = head->content;
   auto made = NewCluster::begin(to, head->cluster);
@@ -86,21 +109,24 @@ Result<RestoredCluster> restore_backup(SnapshotReader& backup, const NewClusterO
   if (head->snapshot || always_has_state(head->content)) made->set_state_home(StateHome::snapshots);
   const Ballot ballot{.round = successor_round(ballot_of(head->term).round, head->content, now),
                       .member = options.member};
-  return restore_parts(in, *head, *made, ballot, options.seed);
+  return restore_parts(
+      in, *head, *made,
+      {.ballot = ballot, .ids_end = unused_member_id(*head), .seed = options.seed, .now = now});
 }
 
 Result<RestoredCluster> restore_parts(BackupReader& in, const BackupHead& head, NewCluster& made,
-                                      const Ballot& ballot, std::uint64_t seed,
+                                      const Succession& succession,
                                       const RestoreSnapshot& restore_snapshot) {
   const NodeId member = made.identity().member;
-  const NodeId ids_end(member.value() + 1);
+  const Ballot& ballot = succession.ballot;
+  const NodeId ids_end = std::max(succession.ids_end, NodeId(member.value() + 1));
   if (auto set = made.set_base(head.first, head.term); !set) return std::move(set).error();
 
   if (head.snapshot) {
     SnapshotOffered about{.end = head.first,
                           .term = head.term,
                           .configuration = Configuration(Position{}, {made.self()}, ids_end),
-                          .id = seed | 1,
+                          .id = succession.seed | 1,
                           .size = head.snapshot->size,
                           .checksum = head.snapshot->checksum};
     BackupSnapshotReader bytes(in, head.snapshot->size);
@@ -122,14 +148,19 @@ Result<RestoredCluster> restore_parts(BackupReader& in, const BackupHead& head, 
     if (!put) return std::move(put).error();
   }
   if (auto whole = check_has_data(head, restored.entries); !whole) return std::move(whole).error();
-  // The first entry of the new cluster sets its only member.
   auto put = filler.fill(head.end);
-  const Configuration members(head.end, {made.self()}, ids_end);
+  Position since = head.end;
+  if (put && has_revisions(head.content)) {
+    put = filler.put({{since, encode_revision_floor(head.content, succession.now)}}, Kind::data);
+    since = since.next();
+  }
+  // The first entry of the new term sets its only member.
+  const Configuration members(since, {made.self()}, ids_end);
   const std::uint64_t term = term_of(ballot);
   if (put) put = filler.add(Value{.kind = Kind::config, .data = encode(members), .term = term});
   if (put) put = filler.flush();
-  restored.end = head.end.next();
-  if (put) put = made.finish(ballot, head.end, {made.self()}, ids_end, restored.end, term);
+  restored.end = since.next();
+  if (put) put = made.finish(ballot, since, {made.self()}, ids_end, restored.end, term);
   if (!put) return std::move(put).error();
   return restored;
 }

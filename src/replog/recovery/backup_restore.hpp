@@ -17,7 +17,14 @@ struct RestoredCluster {
   Position end;  // Where the new log continues.
 };
 
-// Makes the directory that `options` name. If the backup is damaged, the incomplete directory
+// Returns an id that the old log has not given out, also not for a good while after the backup.
+NodeId unused_member_id(const BackupHead&);
+// Fails with `invalid_argument` if the backup shows that this member was removed. Its certificate
+// would be valid again.
+Result<void> check_not_removed(const BackupHead&, NodeId member);
+
+// Makes the directory that `options` name. All earlier members count as removed, except for one
+// that `options` name. If the backup is damaged, the incomplete directory
 // cannot be used, so check the backup with `check_backup` first. Other errors: see `NewCluster`.
 // `now` orders the new terms after those of earlier restores.
 Result<RestoredCluster> restore_backup(SnapshotReader& backup, const NewClusterOptions& options,
@@ -37,9 +44,17 @@ class BackupSnapshotReader final : public SnapshotReader {
 
 using RestoreSnapshot = std::function<Result<void>(const SnapshotOffered&, SnapshotReader&)>;
 
-// Restores what follows the head, with the new log's first ballot. The snapshot becomes a file of
+// How a restored log begins.
+struct Succession {
+  Ballot ballot;
+  NodeId ids_end{};  // Newcomers get no lower id.
+  std::uint64_t seed = 0;
+  WallTime now{};
+};
+
+// Restores what follows the head. The snapshot becomes a file of
 // the replica, unless a function takes it.
-Result<RestoredCluster> restore_parts(BackupReader&, const BackupHead&, NewCluster&, const Ballot&,
-                                      std::uint64_t seed, const RestoreSnapshot& = {});
+Result<RestoredCluster> restore_parts(BackupReader&, const BackupHead&, NewCluster&,
+                                      const Succession&, const RestoreSnapshot& = {});
 
 }  // namespace cluster::replog

@@ -43,6 +43,7 @@ Result<ForcedCluster> force_new_cluster(const std::string& from, const std::stri
   auto open = settle_open({{ballot.member, recovered->entries}}, recovered->chosen_end,
                           recovered->chosen_term, ballot);
   if (!open) return std::move(open).error();
+  append_revision_floor(*open, info->identity.content, now);
 
   auto copied = made->copy(from, **old, *recovered, *open, {made->self()});
   if (!copied) return std::move(copied).error();

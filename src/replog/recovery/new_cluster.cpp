@@ -9,6 +9,7 @@
 #include "replog/journal/stores.hpp"
 #include "replog/protocol/preparation.hpp"
 #include "replog/recovery/inspection.hpp"
+#include "replog/recovery/revision_floor.hpp"
 #include "replog/storage/directory.hpp"
 
 namespace cluster::replog {
@@ -110,6 +111,14 @@ Result<Settled> settle_open(const std::map<NodeId, std::vector<LogEntry>>& accep
     settled.end = settled.end.next();
   }
   return settled;
+}
+
+void append_revision_floor(Settled& settled, LogContent content, WallTime now) {
+  if (!has_revisions(content)) return;
+  const Value floor{
+      .kind = Kind::data, .data = encode_revision_floor(content, now), .term = settled.term};
+  settled.entries.push_back({settled.end, settled.ballot, floor});
+  settled.end = settled.end.next();
 }
 
 Result<std::vector<LogEntry>> read_rest(const Inspection& found, Position first) {

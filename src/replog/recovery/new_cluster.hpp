@@ -53,6 +53,9 @@ struct Settled {
 Result<Settled> settle_open(const std::map<NodeId, std::vector<LogEntry>>& accepted, Position first,
                             std::uint64_t term_before, const Ballot&);
 
+// Adds the entry of revision_floor.hpp, if the log has keys.
+void append_revision_floor(Settled&, LogContent, WallTime now);
+
 // `settle_rest` does the same with all entries from `first` on in one directory, which no process
 // may have open.
 struct Inspection;

@@ -157,6 +157,26 @@ TEST_CASE("a restarted member needs its directory only, also when the members ha
   CHECK(ids_of(group[two].members()) == std::vector<NodeId>{one, two, four});
 }
 
+TEST_CASE("a restored log uses no id of a member that was removed", "[replog][members]") {
+  Group group;
+  get(group[2].start_writer());
+  get(group[2].change_members({RemoveMember{one}}));
+  const std::string backup = group.directory(two) + ".backup";
+  get(group[2].backup(backup));
+  Runtime runtime = Runtime::threads({.security = Insecure{}});
+  LogOptions options{.directory = group.directory(two) + "-restored",
+                     .self = one,
+                     .listen = {"127.0.0.1", cluster::test::free_port()}};
+  CHECK_THAT(Log::restore(runtime, backup, options).error().context, Contains("was removed"));
+  options.self = GENERATE(NodeId(), two);
+
+  Log restored = Log::restore(runtime, backup, options).value();
+
+  CHECK(restored.self() != one);
+  const Endpoint other{"127.0.0.1", cluster::test::free_port()};
+  CHECK(get(restored.add_member({.endpoint = other}, {.timeout = 60s})).id > three);
+}
+
 TEST_CASE("a member that was removed says so to its callers", "[replog][members]") {
   Group group;
   get(group[1].append(bytes("x")));
