@@ -110,8 +110,10 @@ func (c *Client) CancelMaintenance(
 	return invoke[AgentInfo](ctx, c, "cancel_maintenance", given)
 }
 
-// RemoveAgent declares the agent permanently gone: its tasks and volumes are lost, and it cannot
-// return. If it has tasks with fencing, this waits until they have stopped.
+// RemoveAgent declares the agent permanently gone: its tasks are lost, and it cannot return. Fails
+// if it is connected and not drained, or has volumes that work needs: see `replace_machine`.
+// `force` gives those up, so that the work starts empty. It waits until fencing has stopped the
+// agent's tasks.
 func (c *Client) RemoveAgent(
 	ctx context.Context,
 	agent string,

@@ -131,8 +131,9 @@ func (g AgentAPI) Stop(ctx context.Context, agent string, options ...StopAgentOp
 	return g.client.StopAgent(ctx, agent, options...)
 }
 
-// Remove declares the agent permanently gone: its tasks and volumes are lost, and it cannot return.
-// If it has tasks with fencing, this waits until they have stopped.
+// Remove declares the agent permanently gone: its tasks are lost, and it cannot return. Fails if it
+// is connected and not drained, or has volumes that work needs: see `ReplaceMachine`. `force` gives
+// those up, so that the work starts empty. It waits until fencing has stopped the agent's tasks.
 func (g AgentAPI) Remove(
 	ctx context.Context,
 	agent string,

@@ -89,6 +89,8 @@ type VolumeProtection struct {
 	// Why the latest deletion has failed.
 	LeftoverProblem string               `json:"leftover_problem"`
 	Returned        []ReturnedVolumeCopy `json:"returned"`
+	// A service, schedule or unfinished job that runs only with this copy.
+	NeededBy string `json:"needed_by"`
 }
 
 type VolumeProtectionList struct {

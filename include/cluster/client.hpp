@@ -537,8 +537,9 @@ class Client : public cluster_groups::ClientGroups<Client> {
   // If its machine is in Mesos' maintenance schedule, that leaves it and returns to service.
   Op<AgentInfo> cancel_maintenance(std::string agent,
                                    ChangeOptions options = defaults_of<ChangeOptions>()) const;
-  // Declares the agent permanently gone: its tasks and volumes are lost, and it cannot return.
-  // If it has tasks with fencing, this waits until they have stopped.
+  // Declares the agent permanently gone: its tasks are lost, and it cannot return. Fails if it is
+  // connected and not drained, or has volumes that work needs: see `replace_machine`. `force` gives
+  // those up, so that the work starts empty. It waits until fencing has stopped the agent's tasks.
   Op<AgentInfo> remove_agent(std::string agent,
                              ChangeOptions options = defaults_of<ChangeOptions>()) const;
   // Restores the volumes of a lost machine from their backups, removes its master and its agent,

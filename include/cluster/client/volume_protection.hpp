@@ -85,9 +85,10 @@ struct VolumeProtection {
   std::vector<VolumeBackupLeftover> leftovers{};
   std::string leftover_problem{};  // Why the latest deletion has failed.
   std::vector<ReturnedVolumeCopy> returned{};
+  std::string needed_by{};  // A service, schedule or unfinished job that runs only with this copy.
   CLUSTER_FIELDS(name, id, agent, service, instance, policy, points, backed_up_at, problem,
                  obstacle, full_agent, limited_role, is_scheduled, missing_at, lacks_restore_room,
-                 space, removals, leftovers, leftover_problem, returned)
+                 space, removals, leftovers, leftover_problem, returned, needed_by)
   friend bool operator==(const VolumeProtection&, const VolumeProtection&) = default;
 };
 

@@ -23,7 +23,7 @@ inline constexpr const char* volume_group_prefix = "temporary.volumes.";
 // The writable layers of containers are volumes whose names begin with this.
 inline constexpr const char* layer_volume_prefix = "layer-";
 
-// Tasks that mount this volume run on its agent while that is in service, also without a group.
+// Tasks that mount this volume run on its agent, also without a group.
 struct FollowedVolume {
   std::string agent{};
   std::string role{};  // Tasks that may not use the volume do not follow it.
@@ -35,7 +35,7 @@ struct ColocationRecord {
   std::map<std::string, std::string> groups{};  // The ids of agents, by group.
   // The same by volume, so that a task finds its data after it has changed its group.
   std::map<std::string, std::string> volumes{};
-  std::map<std::string, FollowedVolume> followed{};  // Evacuations add these volumes.
+  std::map<std::string, FollowedVolume> followed{};  // Tasks without a group use these volumes.
   std::map<std::string, std::string> newer{};        // Fields that only newer versions know.
   // The page with the highest turn names the one that takes new entries (docs/PROTOCOL.md).
   std::uint64_t turn = 0;

@@ -50,8 +50,10 @@ class AgentApi(Group):
     cancel_maintenance = Alias(AgentsCalls.cancel_maintenance)
     #: Tells the agent to exit. An agent that is named by HOST:PORT is reached without the masters.
     stop = Alias(AgentsCalls.stop_agent)
-    #: Declares the agent permanently gone: its tasks and volumes are lost, and it cannot return. If
-    #: it has tasks with fencing, this waits until they have stopped.
+    #: Declares the agent permanently gone: its tasks are lost, and it cannot return. Fails if it is
+    #: connected and not drained, or has volumes that work needs: see `replace_machine`. `force`
+    #: gives those up, so that the work starts empty. It waits until fencing has stopped the agent's
+    #: tasks.
     remove = Alias(AgentsCalls.remove_agent)
     #: Restores the volumes of a lost machine from their backups, removes its master and its agent,
     #: and waits for its services. `machine` is its host name, or the id of its agent or member.

@@ -225,8 +225,10 @@ class AgentsCalls(SyncCaller):
         force: bool = False,
         timeout: Seconds | None = None,
     ) -> api.AgentInfo:
-        """Declares the agent permanently gone: its tasks and volumes are lost, and it cannot
-        return. If it has tasks with fencing, this waits until they have stopped.
+        """Declares the agent permanently gone: its tasks are lost, and it cannot return. Fails if
+        it is connected and not drained, or has volumes that work needs: see `replace_machine`.
+        `force` gives those up, so that the work starts empty. It waits until fencing has stopped
+        the agent's tasks.
 
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.

@@ -100,6 +100,8 @@ class VolumeProtection:
     #: Why the latest deletion has failed.
     leftover_problem: str = ""
     returned: list[ReturnedVolumeCopy] = field(default_factory=list)
+    #: A service, schedule or unfinished job that runs only with this copy.
+    needed_by: str = ""
 
 
 @dataclass(slots=True, kw_only=True)

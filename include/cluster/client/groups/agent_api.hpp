@@ -116,8 +116,9 @@ class AgentApi {
   Op<void> stop(std::string agent, StopAgentOptions stop = defaults_of<StopAgentOptions>()) const {
     return client_.stop_agent(std::move(agent), stop);
   }
-  // Declares the agent permanently gone: its tasks and volumes are lost, and it cannot return. If
-  // it has tasks with fencing, this waits until they have stopped.
+  // Declares the agent permanently gone: its tasks are lost, and it cannot return. Fails if it is
+  // connected and not drained, or has volumes that work needs: see `replace_machine`. `force` gives
+  // those up, so that the work starts empty. It waits until fencing has stopped the agent's tasks.
   Op<AgentInfo> remove(
       std::string agent,
       ChangeOptions options = defaults_of<ChangeOptions>()) const {
