@@ -56,9 +56,8 @@ func (c *Client) Grants(ctx context.Context) ([]GrantRecord, error) {
 	return invoke[[]GrantRecord](ctx, c, "grants", given)
 }
 
-// Grant adds rights to those that the principal has in this scope. The first grant turns
-// permissions on, and must make the caller "admin". A client's project limits the scope to that
-// project.
+// Grant adds rights to those that the principal has in this scope. The first grant also stores the
+// owner as "admin". A client's project limits the scope to that project.
 func (c *Client) Grant(
 	ctx context.Context,
 	principal string,
@@ -156,18 +155,6 @@ func (c *Client) LapsedWorkloads(ctx context.Context) ([]LapsedWorkload, error) 
 func (c *Client) HostPrivileges(ctx context.Context) (HostPrivilegeReport, error) {
 	given := arguments{}
 	return invoke[HostPrivilegeReport](ctx, c, "host_privileges", given)
-}
-
-// EnforceHostPrivileges turns enforcement of the right "host" on or off. Existing jobs keep running
-// as they are.
-func (c *Client) EnforceHostPrivileges(
-	ctx context.Context,
-	enforced bool,
-	options ...ChangeOptions,
-) error {
-	given := withOptions(arguments{"enforced": enforced}, options)
-	_, err := invoke[any](ctx, c, "enforce_host_privileges", given)
-	return err
 }
 
 // Audit lists who changed what, and what was refused, from the oldest record to the newest. Fails

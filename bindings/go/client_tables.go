@@ -182,7 +182,6 @@ var methods = map[string]methodTraits{
 	"check_permission":              {kind: readMethod},
 	"lapsed_workloads":              {kind: readMethod},
 	"host_privileges":               {kind: readMethod},
-	"enforce_host_privileges":       {kind: keyedMethod},
 	"audit":                         {kind: readMethod},
 	"create_join_token":             {kind: onceMethod},
 	"join_tokens":                   {kind: readMethod},

@@ -31,9 +31,8 @@ func (g AccessAPI) ListGrants(ctx context.Context) ([]GrantRecord, error) {
 	return g.client.Grants(ctx)
 }
 
-// Grant adds rights to those that the principal has in this scope. The first grant turns
-// permissions on, and must make the caller "admin". A client's project limits the scope to that
-// project.
+// Grant adds rights to those that the principal has in this scope. The first grant also stores the
+// owner as "admin". A client's project limits the scope to that project.
 func (g AccessAPI) Grant(
 	ctx context.Context,
 	principal string,
@@ -100,16 +99,6 @@ func (g AccessAPI) CreateLoginLink(
 // "host".
 func (g AccessAPI) HostPrivileges(ctx context.Context) (HostPrivilegeReport, error) {
 	return g.client.HostPrivileges(ctx)
-}
-
-// EnforceHostPrivileges turns enforcement of the right "host" on or off. Existing jobs keep running
-// as they are.
-func (g AccessAPI) EnforceHostPrivileges(
-	ctx context.Context,
-	enforced bool,
-	options ...ChangeOptions,
-) error {
-	return g.client.EnforceHostPrivileges(ctx, enforced, options...)
 }
 
 // Audit lists who changed what, and what was refused, from the oldest record to the newest. Fails

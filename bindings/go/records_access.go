@@ -71,7 +71,7 @@ type CallerInfo struct {
 
 type PermissionCheck struct {
 	IsAllowed bool `json:"is_allowed"`
-	// False: there is no grant, so everybody may do everything.
+	// False: the cluster is insecure, so everybody may do everything.
 	IsEnforced bool `json:"is_enforced"`
 	// Why it is not allowed.
 	Reason string `json:"reason"`

@@ -41,14 +41,12 @@ type PrivilegedWorkload struct {
 	Kind string `json:"kind"`
 	Name string `json:"name"`
 	// The settings that need the right "host": "network.mode = host". With only "confined = false", it
-	// asks for no privilege, and deploying it again under enforcement can confine it.
+	// asks for no privilege, and deploying it again in a shared cluster can confine it.
 	Privileges []string `json:"privileges"`
 }
 
 type HostPrivilegeReport struct {
-	// False: whoever may run a task may give it host privileges.
-	IsEnforced bool                 `json:"is_enforced"`
-	Workloads  []PrivilegedWorkload `json:"workloads"`
+	Workloads []PrivilegedWorkload `json:"workloads"`
 	// The grants with these ids allow running code, but lack "host".
 	Grants []string `json:"grants"`
 }

@@ -4,7 +4,7 @@ package cluster
 
 type LoginLink struct {
 	URL string `json:"url"`
-	// Empty: the cluster has no permissions, so the link needs no login.
+	// Empty: the cluster is insecure, so the link needs no login.
 	Principal string `json:"principal"`
 }
 

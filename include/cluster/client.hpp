@@ -643,8 +643,8 @@ class Client : public cluster_groups::ClientGroups<Client> {
   Op<std::vector<SecretInfo>> reseal_secrets() const;
   // Lists the grants. A caller without the right "permissions" sees only its own.
   Op<std::vector<GrantRecord>> grants() const;
-  // Adds rights to those that the principal has in this scope. The first grant turns permissions
-  // on, and must make the caller "admin". A client's project limits the scope to that project.
+  // Adds rights to those that the principal has in this scope. The first grant also stores the
+  // owner as "admin". A client's project limits the scope to that project.
   Op<GrantRecord> grant(std::string principal, std::vector<std::string> rights,
                         GrantOptions scope = defaults_of<GrantOptions>(),
                         ChangeOptions options = defaults_of<ChangeOptions>()) const;
@@ -678,9 +678,6 @@ class Client : public cluster_groups::ClientGroups<Client> {
   Op<std::vector<LapsedWorkload>> lapsed_workloads() const;
   // Lists the workloads that have host privileges, and the grants that lack the right "host".
   Op<HostPrivilegeReport> host_privileges() const;
-  // Turns enforcement of the right "host" on or off. Existing jobs keep running as they are.
-  Op<void> enforce_host_privileges(bool enforced,
-                                   ChangeOptions options = defaults_of<ChangeOptions>()) const;
   // Lists who changed what, and what was refused, from the oldest record to the newest. Fails with
   // `truncated` if records after `after` or `since` were evicted.
   Op<std::vector<AuditEntry>> audit(AuditOptions filter = defaults_of<AuditOptions>()) const;

@@ -8,6 +8,7 @@
 #include "agentlib/model.hpp"
 #include "api/model/caller.hpp"
 #include "api/model/job_task_ids.hpp"
+#include "runtime/transport.hpp"
 
 namespace cluster::agentlib {
 
@@ -80,8 +81,9 @@ void AccessGate::decide(wire::AccessQuery question, OnWholeVerdict on_verdict) {
     return on_verdict({.refusal = std::move(why)});
   }
   if (auto user = impersonated_caller(caller)) question.caller = *std::move(user);
-  const bool must_verify = needs_verification(caller);
-  const bool is_open = !must_verify && is_open_to_all();
+  const bool is_stranger = caller.name.empty() && host_.transport().uses_tls();
+  const bool must_verify = is_stranger || needs_verification(caller);
+  const bool is_open = !must_verify && admits_owner();
   // A token replaces the certificate, even that of a master.
   const bool is_trusted = caller.is_trusted && caller.token.empty();
   const bool needs_no_record = is_open && question.right != Right::exec;
@@ -120,7 +122,7 @@ void AccessGate::ask(wire::AccessQuery question, bool must_verify, OnWholeVerdic
   }
   if (!master_.ask(question) && !waits_for_next_leader(must_verify))
     return on_verdict({.refusal = decide_alone(must_verify)});
-  if (!must_verify && is_open_to_all()) {
+  if (!must_verify && admits_owner()) {
     ++last_id_;
     remember(key, "");
     return on_verdict({.refusal = ""});
@@ -163,7 +165,7 @@ void AccessGate::report(wire::AccessQuery query) {
     unconfirmed_reports_.emplace(last_id_, std::move(query));
 }
 
-// A question without an id only asks whether there are permissions.
+// A question without an id only asks whether there are grants.
 void AccessGate::on_registration(bool is_registered) {
   is_told_ = false;
   if (std::exchange(is_registered_, is_registered)) failover_until_ = host_.now() + answer_time_max;
@@ -186,8 +188,8 @@ bool AccessGate::waits_for_next_leader(bool must_verify) const {
 }
 
 void AccessGate::on_verdict(const wire::AccessVerdict& verdict) {
-  if (is_enforced_ != verdict.is_enforced) known_.clear();
-  is_enforced_ = verdict.is_enforced;
+  if (has_grants_ != verdict.is_enforced) known_.clear();
+  has_grants_ = verdict.is_enforced;
   if (verdict.id == 0) {
     is_told_ = true;
     removed_members_ = verdict.removed_members;
@@ -195,8 +197,9 @@ void AccessGate::on_verdict(const wire::AccessVerdict& verdict) {
   unconfirmed_reports_.erase(verdict.id);
   const auto open = open_.extract(verdict.id);
   if (!open) return;
-  const bool is_unverified =
-      open.mapped().must_verify && !verdict.is_enforced && !verdict.is_verified;
+  const Caller& caller = open.mapped().question.caller;
+  const bool has_only_token = caller.name == anonymous_peer || is_task_token(caller.token);
+  const bool is_unverified = has_only_token && !verdict.is_enforced && !verdict.is_verified;
   const std::string refusal =
       is_unverified ? "the leading master cannot verify this token; upgrade it" : verdict.refusal;
   // A limit that was just raised must not cost a team its images.
@@ -212,7 +215,7 @@ void AccessGate::remember(const std::string& key, const std::string& refusal) {
 }
 
 std::string AccessGate::decide_alone(bool must_verify) const {
-  if (is_enforced_ == false && !must_verify) return "";
+  if (has_grants_ == false && !must_verify) return "";
   const std::string problem = master_.problem();
   return undecided_refusal + (problem.empty() ? "the master does not answer" : problem) +
          "; restore its connection to the masters, and try again";

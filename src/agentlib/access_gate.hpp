@@ -1,10 +1,9 @@
 // Decides whether somebody may use this agent, by asking the leading master. Node thread only.
 //
-// The master tells the agent whether there are permissions at all. While there are none, nobody is
-// refused, and the master only hears of changes and commands, which it records. Verdicts are
-// remembered for a few seconds. While no master answers, the agent serves everybody if there were
-// no permissions the last time that it heard of them, and nobody otherwise. Masters are not asked
-// about: the leader tells the agent which ones were removed.
+// The master tells the agent whether grants are stored. While there are none, the agent admits the
+// owner by itself, also without a master, which only hears of changes and commands and records
+// them. Everybody else needs a verdict, which is remembered for a few seconds. Masters are not
+// asked about: the leader tells the agent which ones were removed.
 #pragma once
 
 #include <cstdint>
@@ -50,7 +49,7 @@ class AccessGate {
   // Yields a refusal or "" for each query. Fails with `unreachable` if no master decides one.
   using Refusals = std::vector<std::string>;
   void check_all(std::vector<wire::AccessQuery>, std::function<void(const Result<Refusals>&)>);
-  bool is_enforced() const { return is_enforced_.value_or(false); }
+  bool has_grants() const { return has_grants_.value_or(false); }
   // True if the caller was refused only because no master has answered.
   static bool is_undecided(const std::string& refusal);
   // Sends the `change` of an admitted request to the audit trail, without waiting. It is repeated
@@ -66,7 +65,7 @@ class AccessGate {
     wire::AccessQuery question;
     Time until{};
     OnWholeVerdict on_verdict;
-    bool must_verify = false;  // The token counts even while there are no permissions.
+    bool must_verify = false;  // The caller is not known to be an owner.
   };
   struct Known {
     std::string refusal;
@@ -76,7 +75,7 @@ class AccessGate {
   void decide(wire::AccessQuery, OnWholeVerdict);
   void ask_with_stored_role(wire::AccessQuery, bool must_verify, OnWholeVerdict);
   void ask(wire::AccessQuery, bool must_verify, OnWholeVerdict);
-  bool is_open_to_all() const { return is_told_ && is_enforced_ == false; }
+  bool admits_owner() const { return is_told_ && has_grants_ == false; }
   bool waits_for_next_leader(bool must_verify) const;
   std::string decide_alone(bool must_verify) const;
   void remember(const std::string& key, const std::string& refusal);
@@ -86,8 +85,8 @@ class AccessGate {
   runtime::Host& host_;
   const Master master_;
   const std::string directory_;
-  std::optional<bool> is_enforced_;  // As the master said last.
-  bool is_told_ = false;  // `is_enforced_` is from the present master, which tells changes.
+  std::optional<bool> has_grants_;  // As the master said last.
+  bool is_told_ = false;  // `has_grants_` is from the present master, which tells changes.
   bool is_registered_ = false;
   Time failover_until_ = Time::min();  // Until then, questions wait for the next leader.
   std::vector<NodeId> removed_members_;

@@ -113,7 +113,7 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
       if (!sessions_.contains(session)) return;
       questions_ += 1;
       report();
-      copies_.set_shared(gate_.is_enforced());
+      copies_.set_shared(gate_.has_grants());
       if (!copies_.serve(session, body, respond)) monitor_.serve(body, respond);
     };
     return owned_.authorise(caller, decoded->body, lifeline_.guard(std::move(carry_out)),
@@ -159,7 +159,7 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
 
 void AdminService::serve_admitted(runtime::SessionId session, std::uint64_t id,
                                   const Caller& caller, const wire::AdminBody& body) {
-  if (images_ == nullptr || !gate_.is_enforced() || !body.is<wire::PutImageBlob, wire::KeepImage>())
+  if (images_ == nullptr || !gate_.has_grants() || !body.is<wire::PutImageBlob, wire::KeepImage>())
     return serve(session, id, body);
   questions_ += 1;
   auto upload = [this, session, id, body](const wire::AccessVerdict& verdict) {
@@ -266,7 +266,7 @@ void AdminService::serve(runtime::SessionId session, std::uint64_t id,
       answer(session, id, wire::MetricsAnswer{metrics_of_all_()});
     }));
   }
-  copies_.set_shared(gate_.is_enforced());
+  copies_.set_shared(gate_.has_grants());
   if (copies_.serve(session, body, answerer(session, id))) return;
   if (serve_exec(session, id, body)) return;
   if (is_image_request(body)) {
@@ -369,7 +369,7 @@ void AdminService::start_exec(runtime::SessionId session, std::uint64_t id,
                    .variables = start.variables,
                    .size = start.size,
                    .container = start.container,
-                   .has_share = gate_.is_enforced()},
+                   .has_share = gate_.has_grants()},
                   answerer(session, id));
 }
 

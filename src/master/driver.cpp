@@ -360,7 +360,7 @@ struct MasterDriver::Impl {
     if (now == announced_removals) return;
     announced_removals = now;
     agents.refresh();
-    const bool is_enforced = registry::AccessControl(registry.state()).is_enforced();
+    const bool is_enforced = registry::AccessControl(registry.state()).has_grants();
     for (const auto& [id, open] : std::map(sessions)) {
       if (close_if_removed(id) || !open.takes_verdicts) continue;
       Effects effects;
@@ -378,7 +378,7 @@ struct MasterDriver::Impl {
     for (const Peer& member : options.members) now.push_back(member.endpoint);
     if (std::exchange(announced_masters, now) == now) return;
     const wire::AccessVerdict news{.is_enforced =
-                                       registry::AccessControl(registry.state()).is_enforced()};
+                                       registry::AccessControl(registry.state()).has_grants()};
     Effects effects;
     for (const auto& [id, open] : sessions) {
       if (open.takes_verdicts) effects.send(id, wire::AgentMessage(news));

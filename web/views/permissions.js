@@ -62,12 +62,7 @@ const withTabs = (chosen, ...content) => [
     : callout(
         "wait",
         h("strong", null, "Everybody who can connect may do everything"),
-        h(
-          "p",
-          null,
-          "Permissions begin with the first grant, which makes somebody an admin. Give it in a terminal:",
-        ),
-        h("pre", null, "cluster rights grant NAME admin"),
+        h("p", null, "This cluster is insecure. Start its masters and agents with certificates."),
       ),
   ...content,
 ];

@@ -27,7 +27,6 @@ struct RightsOptions {
   std::string principal;
   std::vector<std::string> rights;
   GrantOptions scope;
-  bool off = false;
 };
 
 // Says why the caller may not see everybody's grants; empty if they may.
@@ -51,7 +50,9 @@ int cmd_rights(const RightsOptions& options) {
   // People without the permission `permissions` see only the grants that concern them.
   const std::string refusal = grants->empty() ? refusal_of_list(**client) : "";
   if (grants->empty() && refusal.empty() && !options.json) {
-    complain("nobody was granted anything yet, so everybody who can connect may do everything");
+    complain(
+        "no grant is stored, so the cluster belongs to its owner: the users admin and local, or "
+        "everybody if it is insecure");
   }
   if (const std::string& only = options.client.project; !only.empty())
     std::erase_if(*grants, [&](const GrantRecord& one) {
@@ -66,13 +67,10 @@ int cmd_rights(const RightsOptions& options) {
 int cmd_grant(const RightsOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto before = (*client)->check_permission("view").get();
-  if (!before) return fail(before.error());
   const auto grant =
       (*client)->grant(options.principal, options.rights, options.scope, options.change).get();
   if (!grant) return fail(grant.error());
   warn_of_grant(options.rights, !grant->role.empty() || !grant->job.empty());
-  if (!before->is_enforced) complain("from now on, everybody else needs permissions too");
   return print_grant(*grant, options.json);
 }
 
@@ -82,9 +80,6 @@ int cmd_revoke(const RightsOptions& options) {
   const auto left =
       (*client)->revoke(options.principal, options.rights, options.scope, options.change).get();
   if (!left) return fail(left.error());
-  if (const auto after = (*client)->check_permission("view").get(); after && !after->is_enforced) {
-    complain("there is no grant left, so everybody who can connect may do everything");
-  }
   warn_of_lapsed_workloads(**client);
   return print_grant(*left, options.json);
 }
@@ -99,7 +94,8 @@ int cmd_can_i(const RightsOptions& options) {
   if (options.json) {
     std::printf("%s\n", record_to_json(*check, 2).c_str());
   } else if (check->is_allowed) {
-    std::printf("yes%s\n", check->is_enforced ? "" : ": everybody may, until a right is granted");
+    std::printf("yes%s\n",
+                check->is_enforced ? "" : ": everybody may, because the cluster is insecure");
   } else {
     std::printf("no: %s\n", with_called_name(check->reason).c_str());
   }
@@ -113,13 +109,13 @@ int print_host_privileges(const Client& client, bool json) {
     std::printf("%s\n", record_to_json(*report, 2).c_str());
     return 0;
   }
-  std::string text =
-      fmt::format("The permission host is {}enforced.\n", report->is_enforced ? "" : "not ");
-  if (!report->workloads.empty()) text += "\nThese have host privileges:\n";
+  std::string text = report->workloads.empty() ? "Nothing has host privileges.\n"
+                                               : "These have host privileges:\n";
   for (const PrivilegedWorkload& one : report->workloads)
     text += fmt::format("  {} {}: {}\n", one.kind, one.name, fmt::join(one.privileges, ", "));
   if (!report->grants.empty())
-    text += fmt::format("\nThese grants lack it:\n  {}\n", fmt::join(report->grants, "\n  "));
+    text += fmt::format("\nThese grants lack the permission host:\n  {}\n",
+                        fmt::join(report->grants, "\n  "));
   std::fputs(for_terminal(text).c_str(), stdout);
   return 0;
 }
@@ -129,25 +125,11 @@ int cmd_host_privileges(const RightsOptions& options) {
   return client ? print_host_privileges(**client, options.json) : fail(client.error());
 }
 
-int cmd_enforce(const RightsOptions& options) {
-  auto client = CliClient::open(options.client);
-  if (!client) return fail(client.error());
-  const auto done = (*client)->enforce_host_privileges(!options.off, options.change).get();
-  return done ? print_host_privileges(**client, options.json) : fail(done.error());
-}
-
-void add_host_commands(CliCommand rights, const std::shared_ptr<RightsOptions>& options) {
+void add_host_command(CliCommand rights, const std::shared_ptr<RightsOptions>& options) {
   const CliCommand list = rights.add("host", "List the jobs and users that rely on host privileges",
                                      [options] { return cmd_host_privileges(*options); });
-  const CliCommand enforce =
-      rights.add("enforce", "Require the permission host for host privileges",
-                 [options] { return cmd_enforce(*options); });
-  enforce.flag("--off", options->off, "Turn enforcement off again");
-  add_change_options(enforce, options->change, false);
-  for (const CliCommand& command : {list, enforce}) {
-    command.json(options->json);
-    add_client(command, options->client);
-  }
+  list.json(options->json);
+  add_client(list, options->client);
 }
 
 constexpr const char* rights_help =
@@ -195,17 +177,19 @@ void add_rights(CliCommand program) {
               "With run-as: only as this user of the machines; may be repeated")
       .one_at_a_time();
   revoke.option("rights", options->rights, "Permissions; default: all of this grant");
-  add_host_commands(rights, options);
+  add_host_command(rights, options);
   rights.footer(
       "Examples:\n"
-      "  cluster rights grant alice admin                   # the first: permissions begin\n"
+      "  cluster rights grant alice admin\n"
       "  cluster rights grant group:web-team developer --job 'web*'\n"
       "  cluster rights grant ci run kill --job 'build-*'\n"
       "  cluster rights grant '*' viewer\n"
       "  cluster rights revoke ci kill --job 'build-*'\n"
       "  cluster rights\n\n"
-      "Until the first grant everybody who can connect may do everything. Somebody must always be\n"
-      "admin. Processes on a master's machine that use --socket may do everything.");
+      "The owner is admin from the start: the users admin and local. Somebody must always be "
+      "admin.\n"
+      "The account that runs a master may do everything, through --socket and over HTTP on "
+      "loopback.");
 }
 
 void add_can_i(CliCommand program) {

@@ -212,7 +212,6 @@ METHOD_KINDS = {
     "check_permission": "read",
     "lapsed_workloads": "read",
     "host_privileges": "read",
-    "enforce_host_privileges": "keyed",
     "audit": "read",
     "create_join_token": "once",
     "join_tokens": "read",

@@ -88,7 +88,7 @@ struct PermissionOptions {
 
 struct PermissionCheck {
   bool is_allowed = false;
-  bool is_enforced = false;  // False: there is no grant, so everybody may do everything.
+  bool is_enforced = false;  // False: the cluster is insecure, so everybody may do everything.
   std::string reason{};      // Why it is not allowed.
   CLUSTER_FIELDS(is_allowed, is_enforced, reason)
   friend bool operator==(const PermissionCheck&, const PermissionCheck&) = default;

@@ -33,18 +33,17 @@ struct PrivilegedWorkload {
   std::string kind{};  // "job", "service", "schedule" or "framework".
   std::string name{};
   // The settings that need the right "host": "network.mode = host". With only "confined = false",
-  // it asks for no privilege, and deploying it again under enforcement can confine it.
+  // it asks for no privilege, and deploying it again in a shared cluster can confine it.
   std::vector<std::string> privileges{};
   CLUSTER_FIELDS(kind, name, privileges)
   friend bool operator==(const PrivilegedWorkload&, const PrivilegedWorkload&) = default;
 };
 
 struct HostPrivilegeReport {
-  bool is_enforced = false;  // False: whoever may run a task may give it host privileges.
   std::vector<PrivilegedWorkload> workloads{};
   // The grants with these ids allow running code, but lack "host".
   std::vector<std::string> grants{};
-  CLUSTER_FIELDS(is_enforced, workloads, grants)
+  CLUSTER_FIELDS(workloads, grants)
   friend bool operator==(const HostPrivilegeReport&, const HostPrivilegeReport&) = default;
 };
 

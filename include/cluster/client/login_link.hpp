@@ -15,7 +15,7 @@ struct LoginLinkOptions {
 
 struct LoginLink {
   std::string url{};
-  std::string principal{};  // Empty: the cluster has no permissions, so the link needs no login.
+  std::string principal{};  // Empty: the cluster is insecure, so the link needs no login.
   CLUSTER_FIELDS(url, principal)
 };
 

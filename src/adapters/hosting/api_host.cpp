@@ -208,6 +208,7 @@ class ApiHost final : public gateway::HttpApi {
     if (std::string problem = gateway::problem_of_origin(request, own_names_); !problem.empty())
       return reply->respond(
           enabled->api.error_response(403, {Errc::permission, std::move(problem)}));
+    if (enabled->master.rules().needs_proof) gateway::recognize_owner(request);
     auto work = [enabled, received = std::move(request), reply]() mutable {
       serve_request(*enabled, std::move(received), reply);
       --enabled->requests;

@@ -76,7 +76,7 @@ Result<std::shared_ptr<Client>> MasterAccess::client_for(const Caller& sender, b
   const bool uses_tls = host_.transport().uses_tls();
   ClientOptions options{.token = uses_tls ? token_over_tls(sender) : sender.token};
   if (!uses_tls && options.token.empty() && !sender.name.empty() &&
-      registry::AccessControl(parts_->registry.state()).is_enforced()) {
+      registry::AccessControl(parts_->registry.state()).has_grants()) {
     return Error{Errc::permission,
                  "the masters use no TLS among themselves, so they cannot act for a certificate; "
                  "send an access token"};

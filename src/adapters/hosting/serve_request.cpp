@@ -102,8 +102,10 @@ class ServedRequest final : public Exchange {
 
   Result<GatewayAccess> gateway_of(const std::string& agent) const override {
     return master_.with_master([&](const MasterParts& parts) -> Result<GatewayAccess> {
-      GatewayAccess access{.tls = master_.tls(),
-                           .token = master_.tls() ? token_over_tls(sender_) : sender_.token};
+      // Without a token, the request would count as this master's own.
+      GatewayAccess access{
+          .tls = master_.tls(),
+          .token = master_.rules().needs_proof ? token_over_tls(sender_) : sender_.token};
       if (agent.empty()) {
         const auto http = parse_endpoint(parts.operators.http_of(parts.log.leadership().leader));
         if (!http) return Error{Errc::no_leader, "no leading master serves HTTP"};
@@ -159,7 +161,9 @@ class ServedRequest final : public Exchange {
 
   Result<std::shared_ptr<Client>> admit(const MasterParts& parts, const RequestIdentity& identity) {
     // Browsers send the web UI's cookie to all ports of a host, so it does not count here.
-    http::HttpRequest shown{.address = request_.address, .names = request_.names};
+    http::HttpRequest shown{.address = request_.address,
+                            .names = request_.names,
+                            .is_from_owner = request_.is_from_owner};
     shown.headers.emplace_back("authorization",
                                identity.token ? "Bearer " + *identity.token
                                               : std::string(request_.header("authorization")));

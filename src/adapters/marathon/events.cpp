@@ -85,7 +85,7 @@ void MarathonEvents::read_callbacks() {
         {.name = callback.principal, .groups = callback.groups});
   };
   callbacks_.set(active_callbacks(state, parts_.host.wall_now()), rights_of,
-                 registry::enforces_host_privileges(state.tables()));
+                 registry::is_shared_cluster(state));
   if (callbacks_.empty()) return;
   if (!had_listeners) begin();
   if (callbacks_.projects() != projects) look_at_new_projects();

@@ -82,7 +82,7 @@ Result<TeamScope> select_scope(const ClusterState& state, const Caller& caller,
                                const std::string& named) {
   TeamScope scope{.project = named,
                   .rights = registry::AccessControl(state).rights_of(caller),
-                  .confines = registry::enforces_host_privileges(state.tables())};
+                  .confines = registry::is_shared_cluster(state)};
   std::vector<const GrantRecord*> grants;
   for (const auto& [id, grant] : state.grants()) {
     if (caller.is_trusted || !registry::AccessControl::concerns(grant, caller)) continue;

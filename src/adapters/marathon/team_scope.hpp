@@ -23,7 +23,7 @@ struct TeamScope {
   std::string project_role{};
   std::set<std::string> roles{};  // The roles that the caller's grants name.
   registry::CallerRights rights = registry::CallerRights::everything();
-  bool confines = false;  // The cluster enforces host privileges.
+  bool confines = false;  // The cluster is shared.
 
   bool may_run(const std::string& name, const std::string& its_role) const;
   // Returns the role of a service or schedule whose definition names none: that of the project, or

@@ -73,8 +73,8 @@ class MesosMasterApi final : public HttpApi {
   }
 
   void handle(HttpRequest request, std::shared_ptr<HttpReply> reply) override {
-    const bool is_open = (news_.is_open_to_all || is_open_endpoint(request.path)) &&
-                         !context_->admission.needs_proof;
+    const bool is_owner = request.is_from_owner || !context_->admission.needs_proof;
+    const bool is_open = (news_.has_no_grants && is_owner) || is_open_endpoint(request.path);
     if (is_open && caller_of(request).token.empty()) {
       return answer(std::move(request), std::move(reply));
     }

@@ -90,7 +90,7 @@ struct MasterLink::Session : std::enable_shared_from_this<Session> {
     // The master refuses a caller whose token is not valid.
     const auto known = parts.master.identify(caller);
     owner = known ? *known : Caller();
-    const bool is_proven = !caller.token.empty() || registry::AccessControl(state).is_enforced();
+    const bool is_proven = !caller.token.empty() || registry::AccessControl(state).has_grants();
     if (is_proven && !owner.name.empty()) call.info = with_principal(call.info, owner.name);
     if (!roles.empty()) {
       for (Role& role : roles) subscribe(parts, role);

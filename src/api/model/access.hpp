@@ -1,8 +1,7 @@
 // Defines the rights, the grants that give them, and the tokens that prove who a caller is. Pure.
 //
-// Without any grant, everybody who reaches a master may do everything. The first grant must give
-// somebody the right `permissions` for the whole cluster, and such a grant remains as long as there
-// are others.
+// A cluster without stored grants belongs to its owner alone (`is_owner_name`). Otherwise one grant
+// always gives somebody the right `permissions` for the whole cluster.
 #pragma once
 
 #include <array>
@@ -122,9 +121,9 @@ struct Caller {
   // "alice" from the certificate `cluster:client:alice`; empty: nobody has logged in.
   std::string name{};
   std::vector<std::string> groups{};
-  std::string token{};      // If it is not empty, it decides who the caller is.
-  std::string from{};       // The address, for the audit trail.
-  bool is_trusted = false;  // A master, or a process on a master's own socket: may do everything.
+  std::string token{};            // If it is not empty, it decides who the caller is.
+  std::string from{};             // The address, for the audit trail.
+  bool is_trusted = false;        // A master, or the account that runs the node: may do everything.
   std::vector<NodeId> members{};  // The members that its certificate names.
   // It is set for a task, whose name is "task ID of alice" and whose groups are the submitter's.
   std::optional<TaskScope> workload{};

@@ -16,19 +16,38 @@ namespace cluster {
 Caller caller_of(const std::vector<std::string>& certificate_names, bool is_master,
                  std::string from);
 
+// The users of `cluster up` and `cluster create`. Over HTTP, the node's own account is the first.
+inline constexpr const char* local_owner = "local";
+inline constexpr const char* admin_owner = "admin";
+
+// True for the users who administer a cluster that has no stored grants.
+inline bool is_owner_name(const std::string& name) {
+  return name == local_owner || name == admin_owner || name == "master";
+}
+
 // A peer that uses TLS without a certificate has this name. It may do nothing without a valid
-// token, even while there are no grants.
+// token.
 inline constexpr const char* anonymous_peer = "(no certificate)";
+// A peer whose certificate names no user, agent or master has this name. Callers without any name
+// are thus only found where nobody can show a certificate.
+inline constexpr const char* unnamed_peer = "(unnamed certificate)";
 
 // Returns the caller of a session. `peer` is its `runtime::PeerIdentity`.
 Caller caller_of_session(const auto& peer, const std::string& from) {
   if (peer.is_anonymous) return {.name = anonymous_peer, .from = from};
-  return caller_of(peer.names, !peer.members.empty(), from);
+  Caller caller = caller_of(peer.names, !peer.members.empty(), from);
+  if (peer.is_authenticated && caller.name.empty()) caller.name = unnamed_peer;
+  return caller;
 }
 
-// True if the caller's token must be verified even while there are no grants.
+// True for the tokens of users and tasks, and false for the passwords of other systems' clients.
+inline bool is_cluster_token(const std::string& token) { return token.starts_with("cluster_"); }
+
+// False for those who may do everything in a cluster without stored grants, whatever else its state
+// says: its owner, and the nameless callers of an insecure cluster.
 inline bool needs_verification(const Caller& caller) {
-  return caller.name == anonymous_peer || is_task_token(caller.token);
+  if (caller.name.empty()) return is_cluster_token(caller.token);
+  return !is_owner_name(caller.name) || !caller.token.empty();
 }
 
 // Returns why the caller has no permissions if its certificate names only members in `removed`,

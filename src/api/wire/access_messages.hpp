@@ -51,15 +51,9 @@ struct CheckAccess {
   friend bool operator==(const CheckAccess&, const CheckAccess&) = default;
 };
 
-// Masters know these two once the state has format 11. The responses are HostPrivilegeRows and
-// Done.
+// Masters know this once the state has format 11. The response is HostPrivilegeRows.
 struct GetHostPrivileges {
   friend bool operator==(const GetHostPrivileges&, const GetHostPrivileges&) = default;
-};
-struct SetHostPolicy {
-  bool is_enforced = false;
-  CLUSTER_FIELDS(is_enforced)
-  friend bool operator==(const SetHostPolicy&, const SetHostPolicy&) = default;
 };
 struct HostPrivilegeRows {
   HostPrivilegeReport report;
@@ -122,7 +116,7 @@ struct TokenAnswer {
 struct AccessAnswer {
   std::string principal;  // Names the sender; empty: nobody has logged in.
   std::vector<std::string> groups;
-  bool is_enforced = false;  // False: there is no grant, so everybody may do everything.
+  bool is_enforced = false;  // False: the cluster is insecure, so everybody may do everything.
   std::string refusal;       // Names the missing right; empty: it is allowed.
   std::string project{};     // See `CallerInfo`.
   CLUSTER_FIELDS(principal, groups, is_enforced, refusal, project)
@@ -268,16 +262,6 @@ inline RequestDescriptor descriptor_of(const GetLapsedWorkloads&) {
           .routes = {"Permissions", routes}};
 }
 
-inline RequestDescriptor descriptor_of(const SetHostPolicy&) {
-  static constexpr MethodRoute routes[] = {{.http = "POST host-privileges",
-                                            .call = "enforce_host_privileges",
-                                            .summary = "Enforce the permission host"}};
-  return {.effect = changes_despite_migration(),
-          .permission = for_cluster(Right::permissions),
-          .format = 11,
-          .routes = {"Permissions", routes}};
-}
-
 // These messages, and the union members of `AdminMessage` that encode them.
 using AccessRequests =
     NamedTypes<Named<"getAccess", GetAccess>, Named<"setGrant", SetGrantRequest>,
@@ -286,7 +270,7 @@ using AccessRequests =
                Named<"setSecret", SetSecretRequest>, Named<"resealSecret", ResealSecretRequest>,
                Named<"removeSecret", RemoveSecretRequest>, Named<"getSecrets", GetSecrets>,
                Named<"getAudit", GetAudit>, Named<"getAcmeSecret", GetAcmeSecret>,
-               Named<"getHostPrivileges", GetHostPrivileges>, Named<"setHostPolicy", SetHostPolicy>,
+               Named<"getHostPrivileges", GetHostPrivileges>,
                Named<"getLapsedWorkloads", GetLapsedWorkloads>>;
 using AccessAnswers = NamedTypes<Named<"access", AccessRows>, Named<"newToken", TokenAnswer>,
                                  Named<"accessAnswer", AccessAnswer>, Named<"secrets", SecretRows>,

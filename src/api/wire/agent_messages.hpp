@@ -197,7 +197,7 @@ struct AccessQuery {
 inline constexpr const char* any_job = "*";  // Asks whether the caller has the right for anything.
 struct AccessVerdict {
   std::uint64_t id = 0;
-  bool is_enforced = false;  // False: there is no grant, so everybody may do everything.
+  bool is_enforced = false;  // False: no grant is stored, so the owner needs no verdict.
   std::string refusal;       // Names the missing right; empty: it is allowed.
   std::vector<NodeId> removed_members{};  // Only without an id: former masters, sorted.
   std::vector<Endpoint> masters{};        // Only without an id: the current ones.

@@ -7,30 +7,49 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <cstdint>
 #include <cstdio>
+#include <cstring>
 #include <string>
+#include <vector>
 
 #include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
 namespace {
 
-// As the kernel prints it in /proc/net/tcp, or as a mapped address in /proc/net/tcp6.
-std::string kernel_text_of(const sockaddr_in& end, bool is_mapped) {
-  char prefix[32] = "";
-  if (is_mapped) std::snprintf(prefix, sizeof prefix, "%016X%08X", 0u, htonl(0xffff));
-  char text[16];
-  std::snprintf(text, sizeof text, "%08X:%04X", end.sin_addr.s_addr, ntohs(end.sin_port));
-  return std::string(" ") + prefix + text;
+// As the kernel prints it in /proc/net/tcp6. An IPv4 address is the last word there.
+std::string kernel_text_of(const sockaddr_in6& end, bool is_v6) {
+  std::uint32_t words[4];
+  std::memcpy(words, &end.sin6_addr, sizeof words);
+  char text[48];
+  std::snprintf(text, sizeof text, "%08X%08X%08X%08X:%04X", words[0], words[1], words[2], words[3],
+                ntohs(end.sin6_port));
+  return std::string(" ") + (text + (is_v6 ? 0 : 24));
 }
 
-std::optional<ClientSocket> find_socket_between(const sockaddr_in& peer, const sockaddr_in& own) {
+// Maps an IPv4 address.
+std::optional<sockaddr_in6> socket_end_of(const Endpoint& endpoint) {
+  sockaddr_in6 end{};
+  end.sin6_port = htons(endpoint.port);
+  const std::string& host = endpoint.host;
+  const std::string text = host.find(':') == host.npos ? "::ffff:" + host : host;
+  if (::inet_pton(AF_INET6, text.c_str(), &end.sin6_addr) != 1) return std::nullopt;
+  return end;
+}
+
+std::optional<ClientSocket> find_socket_between(const Endpoint& client, const Endpoint& server) {
+  const auto peer = socket_end_of(client);
+  const auto own = socket_end_of(server);
+  if (!peer || !own) return std::nullopt;
+  const bool is_v4 = IN6_IS_ADDR_V4MAPPED(&peer->sin6_addr) != 0;
   // The kernel may skip a line while other sockets come and go.
-  for (const bool is_mapped : {false, true, false, true, false, true}) {
-    const std::string table =
-        read_file(is_mapped ? "/proc/net/tcp6" : "/proc/net/tcp").value_or("");
-    const std::string ends = kernel_text_of(peer, is_mapped) + kernel_text_of(own, is_mapped);
+  for (const bool is_v6 : {false, true, false, true, false, true}) {
+    if (!is_v6 && !is_v4) continue;
+    const std::string table = read_file(is_v6 ? "/proc/net/tcp6" : "/proc/net/tcp").value_or("");
+    const std::string ends = kernel_text_of(*peer, is_v6) + kernel_text_of(*own, is_v6);
     const std::size_t at = table.find(ends);
     ClientSocket found;
     if (at != table.npos &&
@@ -58,14 +77,24 @@ bool is_held_outside_containers(const ClientSocket& socket) {
   const std::string own = namespaces_of_process("/proc/self");
   DIR* all = ::opendir("/proc");
   if (all == nullptr) return false;
-  bool is_found = false;
-  for (const dirent* entry = nullptr; !is_found && (entry = ::readdir(all)) != nullptr;) {
-    const std::string process = std::string("/proc/") + entry->d_name;
-    is_found =
-        namespaces_of_process(process) == own && holds_socket(process, socket).value_or(false);
-  }
+  std::vector<std::string> processes;
+  while (const dirent* entry = ::readdir(all))
+    processes.push_back(std::string("/proc/") + entry->d_name);
   ::closedir(all);
-  return is_found;
+  // Most clients have just started, so they are among the last.
+  return std::any_of(processes.rbegin(), processes.rend(), [&](const std::string& process) {
+    return namespaces_of_process(process) == own && holds_socket(process, socket).value_or(false);
+  });
+}
+
+bool is_own_socket(const std::optional<ClientSocket>& socket) {
+  return socket && socket->user == ::geteuid() && is_held_outside_containers(*socket);
+}
+
+Endpoint endpoint_of_v4(const sockaddr_in& end) {
+  char text[INET_ADDRSTRLEN] = "";
+  ::inet_ntop(AF_INET, &end.sin_addr, text, sizeof text);
+  return {.host = text, .port = ntohs(end.sin_port)};
 }
 
 }  // namespace
@@ -77,7 +106,7 @@ std::optional<ClientSocket> find_client_socket(int connection) {
   if (::getsockname(connection, reinterpret_cast<sockaddr*>(&own), &size) != 0 ||
       ::getpeername(connection, reinterpret_cast<sockaddr*>(&peer), &size) != 0)
     return std::nullopt;
-  return find_socket_between(peer, own);
+  return find_socket_between(endpoint_of_v4(peer), endpoint_of_v4(own));
 }
 
 std::optional<bool> holds_socket(const std::string& process, const ClientSocket& socket) {
@@ -97,15 +126,9 @@ std::optional<bool> holds_socket(const std::string& process, const ClientSocket&
 }
 
 bool is_own_client(const Endpoint& client, const Endpoint& server) {
-  const auto convert = [](const Endpoint& from, sockaddr_in& to) {
-    to.sin_port = htons(from.port);
-    return ::inet_pton(AF_INET, from.host.c_str(), &to.sin_addr) == 1;
-  };
-  sockaddr_in own{};
-  sockaddr_in peer{};
-  if (!convert(client, peer) || !convert(server, own)) return false;
-  const auto found = find_socket_between(peer, own);
-  return found && found->user == ::geteuid() && is_held_outside_containers(*found);
+  return is_own_socket(find_socket_between(client, server));
 }
+
+bool is_own_client(int connection) { return is_own_socket(find_client_socket(connection)); }
 
 }  // namespace cluster::agentlib

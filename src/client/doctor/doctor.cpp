@@ -8,7 +8,6 @@
 #include "api/wire/protection_messages.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "api/wire/service_messages.hpp"
-#include "client/access/host_privileges.hpp"
 #include "client/access/lapsed_workloads.hpp"
 #include "client/advice/diagnosis.hpp"
 #include "client/advice/disk_findings.hpp"
@@ -50,7 +49,6 @@ constexpr ClusterCheck cluster_checks[] = {
     {"the orders of certificates", check_acme_orders},
     {"the migrations", check_migrations},
     {"the identities of workloads", check_lapsed_workloads},
-    {"the host privileges", advise_host_enforcement},
     {"the sizes of services", advise_sizes},
     {"the pools", check_pools},
     {"the limits", check_shared_limits},

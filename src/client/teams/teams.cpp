@@ -43,8 +43,8 @@ Result<void> check_team_founder(const Client& client) {
   if (!check->is_allowed) return reasons::denial_error(check->reason);
   if (check->is_enforced) return {};
   return Error{Errc::failed,
-               "permissions are off, so nothing would limit a team; first run `cluster rights "
-               "grant YOUR-NAME admin`"};
+               "this cluster is insecure, so nothing would limit a team; start its masters and "
+               "agents with certificates"};
 }
 
 // Only a caller who names its role gets a team that was removed, or has lost its project.

@@ -32,9 +32,11 @@ wire::AgentOrigin agent_origin_of(const runtime::PeerIdentity& peer, const Endpo
 }
 
 SessionPeer peer_with_origin(const wire::AgentOrigin& origin) {
+  Caller caller = caller_of(origin.names, origin.is_member, origin.from);
+  if (origin.has_certificate && caller.name.empty()) caller.name = unnamed_peer;
   return {.is_private = origin.is_private,
           .has_certificate = origin.has_certificate,
-          .caller = caller_of(origin.names, origin.is_member, origin.from)};
+          .caller = std::move(caller)};
 }
 
 // An agent learns which address to advertise only from a connection that leaves its machine.

@@ -60,7 +60,8 @@ Result<void> admit(Request& request, Result<Caller> caller, const ClusterState& 
   if (const auto complete = request_kind_of(request.body, table).complete) complete(request, state);
   request.was_admitted = true;
   const registry::AccessControl access(state);
-  if (request.caller.is_trusted || (!access.is_enforced() && !request.caller.workload)) return {};
+  if (request.caller.is_trusted || (access.is_owner(request.caller) && !request.caller.workload))
+    return {};
 
   const RequestNeeds all = needs_of(request, state, table);
   if (const auto refusal = access.denial(request.caller, all.needs); !refusal.empty()) {

@@ -1,6 +1,6 @@
 // Holds requests back while this master's grants and tokens may be outdated: after its start, and
-// after the leader has changed or was lost. An old state has no grants at all, so it allows
-// everything. Node thread only.
+// after the leader has changed or was lost. An old state may lack a revocation.
+// Node thread only.
 #pragma once
 
 #include <deque>

@@ -46,7 +46,7 @@ void add_writer_needs(RequestNeeds& all, const Request& request, const StartedJo
 void apply_confinement(JobSpec& job, const Request& request, const ClusterState& state) {
   if (request.was_admitted) return;
   bool lacks_right = false;
-  if (registry::enforces_host_privileges(state.tables())) {
+  if (registry::is_shared_cluster(state)) {
     const bool is_deployed = !request.body.is<wire::SubmitJobRequest, wire::RerunJobRequest>();
     const JobRecord* corrected =
         request.body.is<wire::RerunJobRequest>() ? state.find(job.id) : nullptr;
@@ -67,7 +67,7 @@ void apply_confinement(JobSpec& job, const Request& request, const ClusterState&
 
 void add_host_needs(RequestNeeds& all, const Request& request, const ClusterState& state,
                     const RequestTable& table) {
-  if (!registry::enforces_host_privileges(state.tables())) return;
+  if (!registry::is_shared_cluster(state)) return;
   for_each_started_job(request.body, state, table, [&](const StartedJob& started) {
     const std::vector<std::string> privileges = host_privileges_of(started.job);
     if (privileges.empty()) return add_writer_needs(all, request, started, state);

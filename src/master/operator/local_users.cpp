@@ -2,16 +2,17 @@
 
 #include <sstream>
 
+#include "api/model/caller.hpp"
 #include "api/model/session_tokens.hpp"
 #include "master/authority/documents.hpp"
 #include "master/operator/requests/call.hpp"
+#include "master/state/access_control.hpp"
 
 namespace cluster::operators {
 namespace {
 
 bool is_local_user(const ClusterState& state, const std::string& name) {
-  // These are the users of `cluster create` and `cluster up`, and the masters.
-  if (name == "admin" || name == "local" || name == "master") return true;
+  if (is_owner_name(name)) return true;
   // Revoked users count too, because their grants may remain.
   for (const auto& identity : documents::identities.all(state)) {
     if (identity->info.kind == IdentityKind::user && identity->info.name == name) return true;
@@ -53,6 +54,27 @@ void end_earlier_sessions(const Call& call, const std::string& name) {
     if (token.principal != name || token.description != session_description) continue;
     call.effects.propose(audited(call.request.who, "end session " + id + " of " + name,
                                  call.at.wall, RemoveToken{id}, call.request.caller.from));
+  }
+}
+
+void store_owners(const Call& call) {
+  const Caller& caller = call.request.caller;
+  if (call.request.is_dry_run || call.request.is_plain ||
+      registry::AccessControl(call.state).has_grants())
+    return;
+  const auto store = [&](const std::string& name) {
+    GrantRecord grant{.id = name, .principal = name, .rights = {"admin"}};
+    grant.set_at = call.at.wall;
+    grant.set_by = call.request.who;
+    call.effects.propose(audited(call.request.who, "grant admin to " + name, call.at.wall,
+                                 SetGrant{std::move(grant)}, caller.from));
+  };
+  if (caller.is_trusted) {
+    // The node's account does not say which of these certificates it has.
+    store(admin_owner);
+    store(local_owner);
+  } else if (!caller.name.empty()) {
+    store(caller.name);
   }
 }
 

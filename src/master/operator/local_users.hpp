@@ -1,5 +1,5 @@
-// Keeps a login provider from giving somebody the name, and so the grants, of a user who has the
-// cluster's own credentials. Pure.
+// The users who have the cluster's own credentials. Its owners keep their rights when others get
+// some, and a login provider cannot give anybody their names, and so their grants. Pure.
 #pragma once
 
 #include <string>
@@ -22,5 +22,9 @@ Result<void> check_provided_name(const ClusterState&, const std::string& name,
 // Call this before a request makes `name` a local user. Whoever has signed in under that name so
 // far would otherwise get the new user's grants.
 void end_earlier_sessions(const Call&, const std::string& name);
+
+// Call this before a request gives rights to others. If the caller is an owner without a stored
+// grant, it gets one, and so remains an administrator.
+void store_owners(const Call&);
 
 }  // namespace cluster::operators

@@ -40,7 +40,7 @@ void add_references_of(RequestNeeds& all, const StartedJob& started, const Clust
 
 void add_reference_needs(RequestNeeds& all, const wire::AdminBody& body, const ClusterState& state,
                          const RequestTable& table) {
-  if (!registry::enforces_host_privileges(state.tables())) return;
+  if (!registry::is_shared_cluster(state)) return;
   for_each_started_job(body, state, table, [&](const StartedJob& started) {
     if (started.origin == StartedJob::Origin::given) add_references_of(all, started, state);
   });

@@ -7,7 +7,7 @@
 namespace cluster::operators {
 
 // Requires `view` for such services, unless their project allows connections from the job's. It
-// does so only while host privileges are enforced, so an upgrade rejects no existing job file.
+// does so only in a shared cluster: elsewhere all projects are the owner's.
 void add_reference_needs(RequestNeeds&, const wire::AdminBody&, const ClusterState&,
                          const RequestTable&);
 

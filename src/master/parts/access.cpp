@@ -133,7 +133,7 @@ std::string refusal_of_entry(const ClusterState& state, const Caller& caller,
   // After the end of a task, the agent reads only its sandbox.
   const bool reads_as_task = question.enters_task && state.find(task) != nullptr;
   if (question.right != Right::exec && !reads_as_task) return "";
-  if (!registry::enforces_host_privileges(state.tables())) return "";
+  if (!registry::is_shared_cluster(state)) return "";
   std::string refusal = registry::AccessControl(state).refusal(caller, Right::host, object);
   if (refusal.empty() || question.task.empty()) return refusal;
   const auto privileges = registry::host_privileges_of_task(state, task);
@@ -188,8 +188,8 @@ Caller shown_caller(const Parts& parts, const AgentId& agent, const wire::Access
   return found == delegations.end() ? shown : found->second;
 }
 
-// Returns the caller with its name in the audit trail, or nothing for this master's own work. On a
-// cluster without grants, or after a delay, the caller's token may not be valid.
+// Returns the caller with its name in the audit trail, or nothing for this master's own work. On an
+// insecure cluster, or after a delay, the caller's token may not be valid.
 std::optional<Caller> audited_caller(Timestamp at, const Parts& parts, const Caller& shown) {
   if (!shown.token.empty() && is_same_token(shown.token, parts.options.own_token)) return {};
   const auto identified = identify(parts.state, parts.options, shown, at.wall);
@@ -219,10 +219,14 @@ bool asks_about_reservations(const wire::AccessQuery& question) {
 wire::AccessVerdict decide(Timestamp at, const Parts& parts, const AgentId& agent,
                            const wire::AccessQuery& question, Effects& effects) {
   const registry::AccessControl access(parts.state);
-  wire::AccessVerdict verdict{.id = question.id, .is_enforced = access.is_enforced()};
-  // Without an id, the agent only asks whether there are permissions.
+  wire::AccessVerdict verdict{.id = question.id, .is_enforced = access.has_grants()};
+  // Without an id, the agent only asks whether there are grants.
   if (question.id == 0) return verdict;
-  const Caller shown = shown_caller(parts, agent, question);
+  Caller shown = shown_caller(parts, agent, question);
+  // Only the agents of an insecure cluster serve whoever reaches them.
+  const auto* session = parts.sessions.find(parts.agents.session_of(agent));
+  if (access.is_open_to(shown) && (session == nullptr || session->peer.has_certificate))
+    shown.name = anonymous_peer;
   const auto record_command = [&](const Caller& who) {
     if (question.right != Right::exec || question.task.empty() || who.is_trusted) return;
     if (question.is_reported) return;
@@ -284,7 +288,7 @@ wire::AccessVerdict decide(Timestamp at, const Parts& parts, const AgentId& agen
 std::string refusal_of_agent(const ClusterState& state, const SessionPeer& peer,
                              const AgentId& agent) {
   if (!peer.has_certificate || peer.caller.is_trusted ||
-      !registry::AccessControl(state).is_enforced()) {
+      registry::AccessControl(state).is_owner(peer.caller)) {
     return "";
   }
   std::string_view name = peer.caller.name;
@@ -310,7 +314,7 @@ void answer_access_query(Timestamp at, const Parts& parts, SessionId session, co
                            Timestamp, const Result<void>& result, Effects& out) {
     if (!result && result.error().outcome == Outcome::maybe) return;
     if (parts.agents.session_of(agent) != session) return;
-    send({.id = id, .is_enforced = registry::AccessControl(parts.state).is_enforced()}, out);
+    send({.id = id, .is_enforced = registry::AccessControl(parts.state).has_grants()}, out);
   };
   auto row = row_of_report(at, parts, agent, question);
   if (!row) return confirm(at, {}, effects);

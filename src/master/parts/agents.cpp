@@ -41,7 +41,7 @@ bool has_joined_too_late(const ClusterState& state, const AgentRecord& agent) {
 }
 
 bool separates_users(const ClusterState& state) {
-  return registry::AccessControl(state).is_enforced();
+  return registry::AccessControl(state).has_grants();
 }
 
 // Returns the widest unit that one user's mistake can affect, for `AgentHealth::launch_failed`.
@@ -273,7 +273,7 @@ void Agents::on_lost(Timestamp at, const AgentId& id, const std::string& why, Ef
 
 void Agents::check_rights(Timestamp at, Effects& effects) {
   std::vector<std::pair<SessionId, std::string>> refused;
-  const bool is_enforced = registry::AccessControl(parts_.state).is_enforced();
+  const bool is_enforced = registry::AccessControl(parts_.state).has_grants();
   for (auto& [id, link] : agents_) {
     if (!link.session) continue;
     std::string why = refusal_of_agent(parts_.state, parts_.sessions.find(link.session)->peer, id);

@@ -280,7 +280,7 @@ StoredData DiskQuotas::stored_by(const std::string& role) const {
   const auto found = totals_.find(role);
   StoredData data = found == totals_.end() ? StoredData() : found->second.data;
   data.is_enforced = parts_.state.documents().contains(registry::disk_quota_documents + role) ||
-                     registry::enforces_host_privileges(parts_.state.tables());
+                     parts_.state.documents().contains(registry::host_policy_document);
   return data;
 }
 

@@ -95,9 +95,7 @@ bool FrameworkAddresses::assign(const Parts& parts, const AgentId& id, TaskSpec&
 }
 
 std::string network_warning_of(const Parts& parts, const TaskKey& key) {
-  if (key.framework == jobs_framework() ||
-      !registry::enforces_host_privileges(parts.state.tables()))
-    return {};
+  if (key.framework == jobs_framework() || !registry::is_shared_cluster(parts.state)) return {};
   const TaskRecord* task = parts.state.find(key);
   const AgentRecord* agent = task == nullptr ? nullptr : parts.state.find(task->agent);
   if (agent == nullptr) return {};

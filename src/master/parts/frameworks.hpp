@@ -37,7 +37,7 @@ class Frameworks {
 
   // Ends the sessions of frameworks whose callers lack the right by now.
   void check_rights(Timestamp, Effects&);
-  // True if the right `host` is enforced, and the framework's caller lacks it.
+  // True if the cluster is shared, and the framework's caller lacks it.
   bool lacks_host_right(const FrameworkId&) const;
   // Returns why the framework may not launch a task with these settings; "" if it may.
   std::string refusal_of_launch(const FrameworkId&, const TaskSettings&) const;

@@ -1,6 +1,7 @@
 // The rights that frameworks need: to subscribe, and for the settings of their tasks.
 #include <utility>
 
+#include "api/model/caller.hpp"
 #include "api/model/host_privileges.hpp"
 #include "master/parts/access.hpp"
 #include "master/parts/frameworks.hpp"
@@ -21,6 +22,10 @@ WallTime end_of_token(const ClusterState& state, const std::string& token) {
   return record == nullptr ? WallTime::max() : record->expires_at;
 }
 
+bool is_evident_owner(const ClusterState& state, const Caller& shown) {
+  return !registry::AccessControl(state).has_grants() && !needs_verification(shown);
+}
+
 }  // namespace
 
 void Frameworks::on(Timestamp at, SessionId id, const wire::Subscribe& sent, Effects& effects) {
@@ -39,7 +44,7 @@ void Frameworks::on(Timestamp at, SessionId id, const wire::Subscribe& sent, Eff
 }
 
 Result<Caller> Frameworks::identified(Timestamp at, const Caller& shown) const {
-  if (!registry::AccessControl(parts_.state).is_enforced()) return shown;
+  if (is_evident_owner(parts_.state, shown)) return shown;
   return identify(parts_.state, parts_.options, shown, at.wall);
 }
 
@@ -56,8 +61,7 @@ Result<Caller> Frameworks::admit_to_team(Timestamp at, const Caller& shown,
 
 Result<Caller> Frameworks::admit(Timestamp at, const Caller& shown, const FrameworkId& id,
                                  const std::string& role) const {
-  const registry::AccessControl access(parts_.state);
-  if (!access.is_enforced()) return shown;
+  if (is_evident_owner(parts_.state, shown)) return shown;
   auto caller = identify(parts_.state, parts_.options, shown, at.wall);
   if (!caller || caller->is_trusted) return caller;
   if (id == jobs_framework()) {
@@ -69,15 +73,14 @@ Result<Caller> Frameworks::admit(Timestamp at, const Caller& shown, const Framew
 }
 
 void Frameworks::set_caller(Framework& link, Caller shown, Caller caller) const {
-  const bool is_enforced = registry::AccessControl(parts_.state).is_enforced();
-  link.token_ends = is_enforced ? end_of_token(parts_.state, shown.token) : WallTime::max();
+  link.token_ends = end_of_token(parts_.state, shown.token);
   link.shown = std::move(shown);
   link.caller = std::move(caller);
 }
 
 bool Frameworks::lacks_host_right(const FrameworkId& id) const {
   const ClusterState& state = parts_.state;
-  return id != jobs_framework() && registry::enforces_host_privileges(state.tables()) &&
+  return id != jobs_framework() && registry::is_shared_cluster(state) &&
          !registry::AccessControl(state).allows(caller_of(id), Right::host,
                                                 registry::object_of(state, id));
 }

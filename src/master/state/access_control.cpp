@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/model/caller.hpp"
+#include "api/model/format.hpp"
 #include "api/model/session_tokens.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/reasons/reasons.hpp"
@@ -76,6 +77,11 @@ const std::string& grantee_of(const Caller& caller) {
 
 bool needs_no_grants(const Caller& caller) {
   return caller.workload ? caller.workload->is_of_master : caller.is_trusted;
+}
+
+bool has_earlier_owners(const ClusterState& state) {
+  if (state.format() < format_of_safe_defaults) return state.format() > format_first;
+  return state.documents().contains(earlier_owners_document);
 }
 
 // A request may wait for longer than its task lives.
@@ -204,8 +210,19 @@ Result<Caller> AccessControl::identify(Caller caller, WallTime now, SecretBox* k
                 .members = std::move(caller.members)};
 }
 
+bool AccessControl::is_owner(const Caller& caller) const {
+  if (has_grants()) return false;
+  const std::string& name = grantee_of(caller);
+  // Only an insecure cluster admits a caller without a name.
+  if (name.empty() || is_owner_name(name)) return true;
+  return has_earlier_owners(state_) && !is_agent(caller) && name != anonymous_peer;
+}
+
 template <class F>
 bool AccessControl::any_grant(const Caller& caller, F f) const {
+  // The ingresses of an upgraded cluster keep serving.
+  if (!has_grants() && is_agent(caller) && has_earlier_owners(state_))
+    return f(GrantRecord{.principal = caller.name, .rights = {"ingress"}});
   const auto any_of = [&](const std::string& principal) {
     // The ids of a principal's grants are "alice" and "alice role=web", and no name has a space.
     for (auto at = state_.grants().lower_bound(principal);
@@ -241,7 +258,7 @@ bool AccessControl::gives(const GrantRecord& grant, Right right, const AccessObj
 bool AccessControl::allows(const Caller& caller, Right right, const AccessObject& object) const {
   if (caller.workload && !is_in_scope(*caller.workload, right, object)) return false;
   if (is_ended_task(state_, caller)) return false;
-  if (needs_no_grants(caller) || !is_enforced()) return true;
+  if (needs_no_grants(caller) || is_owner(caller)) return true;
   return any_grant(caller, [&](const GrantRecord& grant) { return gives(grant, right, object); });
 }
 
@@ -249,7 +266,7 @@ CallerRights AccessControl::rights_of(const Caller& caller) const {
   CallerRights rights;
   rights.caller_ = caller;
   if (is_ended_task(state_, caller)) return rights;
-  rights.has_everything_ = needs_no_grants(caller) || !is_enforced();
+  rights.has_everything_ = needs_no_grants(caller) || is_owner(caller);
   if (rights.has_everything_) return rights;
   any_grant(caller, [&](const GrantRecord& grant) {
     Rights its;

@@ -19,6 +19,10 @@ namespace cluster::registry {
 
 struct AccessNeed;
 
+// Before format 13, a cluster without grants belonged to all holders of a client certificate or a
+// token. One that was upgraded keeps these owners, and this document, until it gets a grant.
+inline constexpr const char* earlier_owners_document = "settings/earlier-owners";
+
 // Decides what one caller may do, with a copy of the grants that concern it. For any thread.
 class CallerRights {
  public:
@@ -56,8 +60,14 @@ class AccessControl {
  public:
   explicit AccessControl(const ClusterState& state) : state_(state) {}
 
-  // False until the first grant: everybody but tasks may do everything.
-  bool is_enforced() const { return !state_.grants().empty(); }
+  bool has_grants() const { return !state_.grants().empty(); }
+  // True if the caller, or the submitter of a calling task, is an administrator without a stored
+  // grant. These owners are stored with the first grant, and are ordinary users from then on.
+  bool is_owner(const Caller&) const;
+  // True if the caller may do everything without a credential, because the cluster is insecure.
+  bool is_open_to(const Caller& caller) const {
+    return !has_grants() && caller.name.empty() && !caller.is_trusted;
+  }
 
   // Returns the caller as its token describes it; without a token, the caller as it is. Fails with
   // `permission` if the token is not valid. The tokens of tasks need `keys`.

@@ -90,10 +90,14 @@ void RegistryApply::on(const RaiseFormat& command) {
   }
   const bool may_have_unmarked_gap = state_.format_ < registry::format_of_audit_gaps &&
                                      tables_.audit.size() >= state_.limits_.audit_kept;
+  const bool has_earlier_permissions = state_.format_ > registry::format_first &&
+                                       state_.format_ < registry::format_of_safe_defaults &&
+                                       command.format >= registry::format_of_safe_defaults;
   state_.format_ = command.format;
   if (may_have_unmarked_gap) mark_audit_gap(tables_.audit.front().position - 1);
   state_.format_by_ = command.by;
   events_.push_back(ClusterEvent{.kind = Kind::format_raised, .message = command.by});
+  if (has_earlier_permissions) upgrade_permissions();
 }
 
 // A refused command changed nothing, so it does not appear in the audit trail.

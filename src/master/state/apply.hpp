@@ -187,6 +187,7 @@ struct RegistryApply {
 
   // Permissions (apply_access.cpp).
   // True if somebody other than the holder of this grant can change permissions.
+  void upgrade_permissions();
   bool has_other_admin(const std::string& grant) const;
 
   // Removed teams (apply_teams.cpp).

@@ -1,12 +1,43 @@
 // Permissions: grants of rights, tokens, and refused requests in the audit trail.
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "api/model/format.hpp"
+#include "master/state/access_control.hpp"
 #include "master/state/apply.hpp"
+#include "master/state/host_policy.hpp"
 #include "master/state/teams.hpp"
 
 namespace cluster {
+
+// Those who could use the whole cluster before format 13 keep what they could do.
+void RegistryApply::upgrade_permissions() {
+  if (tables_.grants.empty()) {
+    if (tables_.documents.contains(registry::earlier_owners_document)) return;
+    insert(tables_.documents, DocumentRecord{.name = registry::earlier_owners_document,
+                                             .value = Bytes(std::string("{}")),
+                                             .revision = at_.value()});
+    return;
+  }
+  if (tables_.documents.contains(registry::host_policy_document)) return;
+  std::vector<GrantRecord> widened;
+  for (const auto& [id, grant] : tables_.grants) {
+    Rights rights;
+    for (const std::string& name : grant.rights) rights.add(rights_named(name));
+    const bool starts_tasks = rights.has(Right::run) || rights.has(Right::framework);
+    const bool is_cluster_wide = grant.role.empty() && grant.job.empty();
+    if (!starts_tasks || !is_cluster_wide || rights.has(Right::host)) continue;
+    GrantRecord row = grant;
+    row.rights.emplace_back(to_string(Right::host));
+    if (problem_of(row).empty()) widened.push_back(std::move(row));
+  }
+  for (GrantRecord& row : widened) {
+    erase(tables_.grants, std::string(row.id));
+    insert(tables_.grants, std::move(row));
+  }
+  events_.push_back(ClusterEvent{.kind = Kind::access_changed});
+}
 
 bool RegistryApply::has_other_admin(const std::string& grant) const {
   return std::ranges::any_of(tables_.grants, [&](const auto& item) {
@@ -36,6 +67,9 @@ void RegistryApply::on(const SetGrant& command) {
   }
   if (is_known) erase(tables_.grants, std::string(row.id));
   insert(tables_.grants, std::move(row));
+  if (state_.format_ >= registry::format_of_safe_defaults &&
+      tables_.documents.contains(registry::earlier_owners_document))
+    erase(tables_.documents, std::string(registry::earlier_owners_document));
   events_.push_back(ClusterEvent{.kind = Kind::access_changed});
 }
 

@@ -221,7 +221,7 @@ bool is_of_removed_project(const ClusterState& state, const FrameworkId& id) {
 }
 
 bool confines_framework(const ClusterState& state, const Caller& caller, const FrameworkId& id) {
-  if (id == jobs_framework() || !enforces_host_privileges(state.tables())) return false;
+  if (id == jobs_framework() || !is_shared_cluster(state)) return false;
   return !project_of_framework(id.value()).empty() ||
          !AccessControl(state).allows(caller, Right::host, object_of(state, id));
 }

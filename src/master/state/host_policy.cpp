@@ -8,6 +8,7 @@
 #include "api/model/job_task_ids.hpp"
 #include "api/model/service.hpp"
 #include "api/wire/spec_codec.hpp"
+#include "master/state/access_control.hpp"
 #include "master/state/job_lookup.hpp"
 
 namespace cluster::registry {
@@ -33,6 +34,15 @@ std::optional<TaskSettings> launched_settings(const ClusterState& state, const T
 }
 
 }  // namespace
+
+std::string refusal_of_check(const ClusterState& state, const Caller& caller, Right right,
+                             const AccessObject& object) {
+  const AccessControl access(state);
+  if (right == Right::host && !is_shared_cluster(state) &&
+      access.rights_of(caller).allows_some(Right::run))
+    return {};
+  return access.refusal(caller, right, object);
+}
 
 std::vector<std::string> host_privileges_of_task(const ClusterState& state, const TaskKey& key) {
   if (key.framework == jobs_framework()) {

@@ -1,22 +1,33 @@
-// Says whether host privileges need the right `host`, and which stored tasks have them.
+// Says whether tasks are confined for lack of the right `host`, and which stored tasks have host
+// privileges.
 #pragma once
 
 #include <string>
 #include <vector>
 
+#include "api/model/access.hpp"
+#include "api/model/format.hpp"
 #include "master/state/cluster_state.hpp"
 
 namespace cluster::registry {
 
-// The right is enforced while this document exists.
+// Before format 13, only clusters with this document required the right.
 inline constexpr const char* host_policy_document = "settings/host-privileges";
-inline constexpr const char* host_policy_value = "{}";
 
-// `tables` are those of a state or of a view.
-template <class Tables>
-bool enforces_host_privileges(const Tables& tables) {
-  return tables.documents.get(std::string(host_policy_document)) != nullptr;
+// True if the cluster can have users without the right `host`. Otherwise only its owner runs tasks.
+inline bool is_shared_cluster(const ClusterState& state) {
+  return !state.grants().empty() && (state.format() >= format_of_safe_defaults ||
+                                     state.documents().contains(host_policy_document));
 }
+inline bool is_shared_cluster(const ClusterView& view) {
+  return view.grants.size() > 0 &&
+         (view.format >= format_of_safe_defaults ||
+          view.documents.get(std::string(host_policy_document)) != nullptr);
+}
+
+// Returns why the caller lacks the right, or "". The tasks of an owner who shares the cluster with
+// nobody have no `host`, but may start whatever the owner may.
+std::string refusal_of_check(const ClusterState&, const Caller&, Right, const AccessObject&);
 
 // Returns the host privileges of a task, or of its executor. An unknown task counts as unconfined.
 std::vector<std::string> host_privileges_of_task(const ClusterState&, const TaskKey&);

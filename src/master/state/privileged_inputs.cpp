@@ -98,7 +98,7 @@ bool is_replaced_version(const ClusterState& state, const JobRecord& job) {
   });
 }
 
-// A team confines its work from before the enforcement by deploying it again. A service replaces
+// A team confines its earlier, unconfined work by deploying it again. A service replaces
 // only a service, and a schedule only a schedule.
 struct ConfinedSuccessor {
   std::string name{};
@@ -127,7 +127,7 @@ std::vector<AccessObject> privileged_readers(const ClusterState& state, const st
 
 // No task's token has `host`, but a privileged task gains nothing by such a change.
 bool may_change_all_inputs(const ClusterState& state, const Caller& caller) {
-  if (!enforces_host_privileges(state.tables())) return true;
+  if (!is_shared_cluster(state)) return true;
   if (!caller.workload) return AccessControl(state).allows(caller, Right::host, {});
   const TaskKey task{jobs_framework(), caller.workload->task};
   return state.find(task) != nullptr && !host_privileges_of_task(state, task).empty();

@@ -61,7 +61,7 @@ const SharedLimitRow& limit_row(SharedLimit limit) {
 
 ShareOwner share_owner(const ClusterState& state, const Caller& caller) {
   const AccessControl access(state);
-  if (!access.is_enforced() || caller.is_trusted || is_agent(caller)) return {};
+  if (!access.has_grants() || caller.is_trusted || is_agent(caller)) return {};
   if (caller.name.empty() || caller.name == anonymous_peer)
     return {.user = "at " + caller.from.substr(0, caller.from.rfind(':'))};
   if (std::string team = team_of(state.tables(), caller); !team.empty())

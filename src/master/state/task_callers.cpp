@@ -77,7 +77,7 @@ std::vector<std::string> lasting_rights(const ClusterState& state, const Caller&
                                         const std::string& project) {
   std::vector<std::string> names;
   const AccessControl access(state);
-  if (state.format() < format_of_project_identities || !access.is_enforced() || project.empty() ||
+  if (state.format() < format_of_project_identities || !access.has_grants() || project.empty() ||
       team_of_project(state.tables(), project).empty())
     return names;
   const AccessObject all = object_of_scope(state, {.project = project});

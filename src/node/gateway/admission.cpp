@@ -23,16 +23,16 @@ Result<Caller> admit(HttpRequest& request, const AdmissionRules& rules, const Cl
   const registry::AccessControl access(state);
   Caller shown = caller_of(request);
   auto caller = access.identify(shown, now, keys);
-  if (!caller && !access.is_enforced() && !is_task_token(shown.token)) {
+  if (!caller && !access.has_grants() && !is_task_token(shown.token)) {
+    if (rules.needs_proof && shown.name.empty()) return caller;
     remove_credentials(request);
     shown.token.clear();
     caller = std::move(shown);
   }
-  const bool is_nobody = caller && caller->name.empty() && !caller->is_trusted;
-  if (rules.needs_proof && is_nobody && !access.is_enforced()) {
+  if (caller && rules.needs_proof && access.is_open_to(*caller)) {
     return Error{Errc::permission,
-                 "this cluster has no permissions yet: show a certificate, or create them with "
-                 "`cluster rights grant`"};
+                 "only the account that runs this master needs no login; others need a token from "
+                 "`cluster tokens make`, or a link from `cluster ui`"};
   }
   if (caller && request.body.size() > strangers_body_max &&
       !has_any_right(access.rights_of(*caller))) {

@@ -14,14 +14,13 @@
 namespace cluster::gateway {
 
 struct AdmissionRules {
-  // Clients without a certificate can connect over TLS. While there is no permission in the
-  // cluster, such a client may do nothing, because otherwise everybody could do everything.
+  // False only in an insecure cluster, where a client without any credential may do everything.
   bool needs_proof = false;
 };
 
-// Returns the sender. Fails with `permission` if its token is not valid, but only once permissions
-// are enforced: until then, credentials of other systems do no harm and are removed. The token of
-// a task is always verified, with `keys`.
+// Returns the sender. Fails with `permission` if its token is not valid. In a cluster without
+// grants, such a token is removed instead, because it may be the password of another system or the
+// cookie of an earlier cluster. The token of a task is always verified, with `keys`.
 Result<Caller> admit(HttpRequest&, const AdmissionRules&, const ClusterState&, WallTime now,
                      SecretBox* keys = nullptr);
 

@@ -38,6 +38,7 @@ class HttpAgentGateway final : public AgentGateway {
     if (!tls) return tls.error();
     runtime::run_on_node(host, [&] {
       const auto certificates = host.transport().certificate_source();
+      is_secure_ = options_.tls || host.transport().uses_tls();
       is_enrolled_ = certificates && certificates->revokes_connections();
     });
     auto server = http::HttpServer::start(
@@ -117,6 +118,7 @@ class HttpAgentGateway final : public AgentGateway {
       return reply->respond(refusal(403, std::move(problem)));
     }
     if (!is_serving_) return reply->respond(refusal(503, "The agent is starting or stopping"));
+    if (is_secure_) recognize_owner(request);
     if (request.path == "/metrics") {
       return host_->post(lifeline_.guard([this, sender = sender_of(request), reply] {
         access_->require(access_to(sender, Right::view), reply,
@@ -174,6 +176,7 @@ class HttpAgentGateway final : public AgentGateway {
   const OwnNames own_names_ = own_names(options_);
   std::unique_ptr<http::HttpServer> server_;
   std::optional<AgentAccess> access_;
+  bool is_secure_ = false;
   bool is_enrolled_ = false;
   bool is_serving_ = false;  // Used on the server's thread.
   // The server's thread uses these while `is_serving_`, except for the agent itself.

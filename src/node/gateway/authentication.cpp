@@ -1,11 +1,14 @@
 #include "node/gateway/authentication.hpp"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <utility>
 
 #include "api/model/caller.hpp"
+#include "base/files/client_socket.hpp"
 #include "base/text/base64.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -78,7 +81,38 @@ bool is_local_name(std::string_view host) {
          host.ends_with(".localhost");
 }
 
+// A proxy of the same account connects for others, and says so.
+bool is_passed_on(const HttpRequest& request, const std::string& token) {
+  constexpr std::array<std::string_view, 4> of_proxies{"forwarded", "via", "x-forwarded-for",
+                                                       "x-real-ip"};
+  return std::ranges::any_of(of_proxies, [&](auto name) { return request.has_header(name); }) ||
+         (request.has_header(forwarded_for_header) && token != forwarded_owner_token) ||
+         impersonated_caller({.token = token, .is_trusted = true}).has_value();
+}
+
+// A socket that listens for both families has IPv4 addresses in this form.
+Endpoint without_mapping(Endpoint end) {
+  constexpr std::string_view mapped = "::ffff:";
+  if (end.host.starts_with(mapped)) end.host.erase(0, mapped.size());
+  return end;
+}
+
 }  // namespace
+
+// The cluster's own processes reach other addresses of the machine for confined tasks.
+void recognize_owner(HttpRequest& request) {
+  if (!request.is_own_client || !request.names.empty()) return;
+  const std::string token = caller_of(request).token;
+  const bool names_a_user = is_cluster_token(token) && request.has_header("authorization");
+  if (names_a_user || is_passed_on(request, token)) return;
+  std::optional<bool>& is_own = *request.is_own_client;
+  if (!is_own) {
+    const Endpoint client = without_mapping(request.client_end);
+    const Endpoint server = without_mapping(request.server_end);
+    is_own = is_loopback(client) && is_loopback(server) && agentlib::is_own_client(client, server);
+  }
+  request.is_from_owner = *is_own;
+}
 
 Caller caller_of(const HttpRequest& request) {
   const bool is_master = std::ranges::any_of(
@@ -93,6 +127,12 @@ Caller caller_of(const HttpRequest& request) {
     caller.token = *std::move(password);
   } else {
     caller.token = cookie_of(request, session_cookie);
+  }
+  if (request.is_from_owner) {
+    caller.name = local_owner;
+    caller.is_trusted = true;
+    // Clients of Mesos send whatever password they were given.
+    if (!is_cluster_token(caller.token)) caller.token.clear();
   }
   return caller;
 }

@@ -1,5 +1,5 @@
 // Finds out who sends an HTTP request, and whether a foreign web page makes a browser send it.
-// Every endpoint of a master or agent uses this. Pure.
+// Every endpoint of a master or agent uses this.
 #pragma once
 
 #include <string>
@@ -18,9 +18,18 @@ inline constexpr std::string_view session_cookie = "cluster-session";
 // So this limits the body of a login, and that of a sender without any permission.
 inline constexpr std::size_t strangers_body_max = 64u << 10;
 
+// A follower names the client in this header when it passes a request to the leader. Over plain
+// HTTP it sends this token for its own account, which counts only from the leader's own account.
+inline constexpr std::string_view forwarded_for_header = "cluster-forwarded-for";
+inline constexpr const char* forwarded_owner_token = "owner";
+
+// Sets `is_from_owner` if a process of this account sends the request over loopback, from outside
+// containers, and in nobody else's name. For the server's thread.
+void recognize_owner(HttpRequest&);
+
 // Returns the sender as the request shows it: with the token of "Authorization: Bearer", of the
 // password in "Authorization: Basic" with any user, or of the cookie. Without a token it is the
-// owner of the client's certificate, or nobody. Nothing is verified yet.
+// holder of the client's certificate, the node's owner, or nobody. Nothing is verified yet.
 Caller caller_of(const HttpRequest&);
 
 // Removes what `caller_of` takes for a token.

@@ -39,7 +39,7 @@ LeaderWatch::LeaderWatch(const MasterParts& parts, const Endpoint& own, bool has
   parts_.operators.on_http([this] { look(); });
   parts_.master.on_leading(lifeline_.guard([this](bool) { look(); }));
   parts_.registry.subscribe(lifeline_.guard([this](Position, const std::vector<ClusterEvent>&) {
-    if (news_.is_open_to_all != is_open_to_all()) look();
+    if (news_.has_no_grants != has_no_grants()) look();
   }));
   parts_.operators.after_start(lifeline_.guard([this] {
     is_starting_ = false;
@@ -53,7 +53,7 @@ LeaderWatch::~LeaderWatch() {
   parts_.operators.set_http("");
 }
 
-bool LeaderWatch::is_open_to_all() const {
+bool LeaderWatch::has_no_grants() const {
   return !is_starting_ && parts_.registry.state().grants().empty();
 }
 
@@ -61,7 +61,7 @@ bool LeaderWatch::is_open_to_all() const {
 void LeaderWatch::look() {
   const Leadership now = parts_.log.leadership();
   LeaderNews news{
-      .is_self = parts_.master.is_leading(), .leader = {}, .is_open_to_all = is_open_to_all()};
+      .is_self = parts_.master.is_leading(), .leader = {}, .has_no_grants = has_no_grants()};
   for (const Peer& member : parts_.master.members()) {
     if (member.id == parts_.log.self()) {
       if (has_open_host_ && !is_loopback(member.endpoint))

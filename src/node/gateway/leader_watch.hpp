@@ -1,5 +1,5 @@
 // Knows where masters serve HTTP, for redirects and for pages whose master has gone, and whether
-// permissions are enforced.
+// grants are stored.
 #pragma once
 
 #include <functional>
@@ -18,7 +18,7 @@ struct LeaderNews {
   // The HTTP address of another master that leads. None while this master is not connected to it,
   // because clients of a dead leader would wait for it instead of asking the next master.
   std::optional<Endpoint> leader;
-  bool is_open_to_all = false;     // It is known that there are no permissions.
+  bool has_no_grants = false;      // It is known that no grant is stored.
   std::vector<Endpoint> others{};  // The HTTP addresses of the other masters that are connected.
   std::string other_scheme{};  // "http:" or "https:" if the leader's differs from this master's.
 
@@ -45,7 +45,7 @@ class LeaderWatch {
 
  private:
   void look();
-  bool is_open_to_all() const;
+  bool has_no_grants() const;
 
   MasterParts parts_;
   const Endpoint own_;

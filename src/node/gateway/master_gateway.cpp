@@ -27,10 +27,7 @@ namespace {
 class MasterGateway final : public Gateway {
  public:
   MasterGateway(GatewayOptions options, std::vector<std::unique_ptr<HttpApi>> apis)
-      : options_(std::move(options)),
-        apis_(std::move(apis)),
-        rules_{.needs_proof = options_.tls && !options_.needs_certificate},
-        own_names_(own_names(options_)) {}
+      : options_(std::move(options)), apis_(std::move(apis)), own_names_(own_names(options_)) {}
   ~MasterGateway() override { close(); }
 
   Result<void> open(runtime::Host& host, const Endpoint& member) override {
@@ -39,12 +36,8 @@ class MasterGateway final : public Gateway {
                    "this build cannot register masters in ZooKeeper: it has no APIs of Mesos"};
     }
     node_ = std::make_shared<NodeSide>(host);
-    // An enrolled node wants a token also without TLS, even if all grants have been removed.
-    runtime::run_on_node(host, [&] {
-      const auto certificates = host.transport().certificate_source();
-      if (certificates && certificates->revokes_connections())
-        rules_.needs_proof = !options_.needs_certificate;
-    });
+    runtime::run_on_node(host,
+                         [&] { rules_.needs_proof = options_.tls || host.transport().uses_tls(); });
     const auto tls = server_tls(options_, host);
     if (!tls) return tls.error();
     auto server =
@@ -193,6 +186,7 @@ class MasterGateway final : public Gateway {
     if (std::string problem = problem_of_origin(request, own_names_); !problem.empty()) {
       return reply->respond(refusal(403, std::move(problem)));
     }
+    if (rules_.needs_proof) recognize_owner(request);
     if (request.names.empty() || caller_of(request).members.empty())
       return route(std::move(request), std::move(reply));
     // Only the node thread knows whether the member has been removed.

@@ -181,6 +181,7 @@ void Connection::begin(ReceivedRequest received) {
   received.request.address = peer_;
   received.request.client_end = client_end_;
   received.request.server_end = server_end_;
+  received.request.is_own_client = is_own_client_;
   if (tls_) received.request.names = tls_->peer().names;
   context_.handler(
       std::move(received.request),

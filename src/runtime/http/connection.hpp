@@ -126,6 +126,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::string peer_;
   Endpoint client_end_;
   Endpoint server_end_;
+  std::shared_ptr<std::optional<bool>> is_own_client_ = std::make_shared<std::optional<bool>>();
   RequestReader reader_;
   net::SendQueue queue_;
   std::deque<std::shared_ptr<Exchange>> exchanges_;

@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -55,6 +56,9 @@ struct HttpRequest {
   std::vector<std::string> names{};      // The client's certificate has them; none without one.
   Endpoint client_end{};                 // These two are the ends of the connection.
   Endpoint server_end{};
+  // The requests of a connection share it, so that its client's account is looked up only once.
+  std::shared_ptr<std::optional<bool>> is_own_client{};
+  bool is_from_owner = false;  // The handler has found that the node's own account sends it.
 
   // Returns the value of the last header line with this name, which is written in small letters;
   // empty if there is none.

@@ -117,7 +117,6 @@ void call_for_access(const Client& client) {
   value_of(client.lapsed_workloads());
   value_of(client.limits());
   value_of(client.set_shares({.reset = {"jobs"}}));
-  value_of(client.enforce_host_privileges(false));
   value_of(client.audit());
   value_of(client.event_history());
   CHECK(error_of(client.diff_versions("web")).code == Errc::not_found);

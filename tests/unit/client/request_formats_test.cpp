@@ -32,10 +32,10 @@ TEST_CASE("a client holds a request back until the masters know it", "[client][d
   CHECK(error_of(client.pools()).code == Errc::failed);
   CHECK(error_of(client.event_history()).code == Errc::failed);
   CHECK(error_of(client.remove_pool("a")).code == Errc::failed);
-  CHECK(error_of(client.enforce_host_privileges(true)).code == Errc::unsupported);
+  CHECK(error_of(client.host_privileges()).code == Errc::unsupported);
 
   format = 11;
-  CHECK(error_of(client.enforce_host_privileges(true)).code == Errc::failed);
+  CHECK(error_of(client.host_privileges()).code == Errc::failed);
 }
 
 }  // namespace cluster::test

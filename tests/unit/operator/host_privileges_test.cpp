@@ -187,17 +187,15 @@ TEST_CASE("a project that migrates into an enforcing cluster is confined", "[ope
   contents.project = to_json(ProjectRecord{.name = "shop", .role = "*"});
   contents.schedules = {to_json(schedule)};
   ClusterState state;
-  state.apply(state.applied().plus(1), RaiseFormat{.format = 11});
-  const bool is_enforced = GENERATE(false, true);
-  if (is_enforced)
-    state.apply(state.applied().plus(1),
-                SetDocument{registry::host_policy_document, Bytes("{}"), 0, {}, {}});
+  state.apply(state.applied().plus(1), RaiseFormat{.format = registry::format_of_safe_defaults});
+  const bool is_shared = GENERATE(false, true);
+  if (is_shared)
+    state.apply(state.applied().plus(1), SetGrant{{.principal = "root", .rights = {"admin"}}});
 
   const auto arrived = operators::arriving_workloads(state, "shop", contents);
 
   REQUIRE(arrived);
-  CHECK(has_confined_stage(registry::scheduled_job_of(*arrived->all.at(0).schedule)) ==
-        is_enforced);
+  CHECK(has_confined_stage(registry::scheduled_job_of(*arrived->all.at(0).schedule)) == is_shared);
 }
 
 }  // namespace cluster

@@ -71,7 +71,6 @@ inline std::vector<TableRow> request_table() {
       {"check", wire::CheckAccess{}, all},
       {"lapsed workloads", wire::GetLapsedWorkloads{}, viewers},
       {"host privileges", wire::GetHostPrivileges{}, viewers},
-      {"host policy", wire::SetHostPolicy{}, admins},
       {"limits", wire::GetLimits{}, viewers},
       {"shares", wire::SetShares{}, admins},
       {"metrics", wire::GetMetrics{}, whole_viewers},

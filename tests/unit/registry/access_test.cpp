@@ -47,7 +47,7 @@ TEST_CASE("everybody may do everything until the first grant, which gives somebo
   CHECK_THAT(world.refusal(grant("bob", {"admin"}, "web")), Contains("nobody could change"));
 
   CHECK(world.kinds(grant("alice", {"admin"})) == Kinds{Kind::access_changed});
-  CHECK(access.is_enforced());
+  CHECK(access.has_grants());
   CHECK(access.allows(alice, Right::kill, {.role = "web"}));
   CHECK_FALSE(access.allows(bob, Right::view, {}));
   CHECK_FALSE(access.allows({}, Right::view, {}));
@@ -58,7 +58,7 @@ TEST_CASE("everybody may do everything until the first grant, which gives somebo
   CHECK_THAT(world.refusal(grant("alice", {"viewer"})), Contains("nobody could change"));
   world.apply(RemoveGrant{"bob"});
   world.apply(RemoveGrant{"alice"});
-  CHECK_FALSE(access.is_enforced());
+  CHECK_FALSE(access.has_grants());
   CHECK(access.allows(bob, Right::members, {}));
 }
 

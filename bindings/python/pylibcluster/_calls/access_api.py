@@ -17,8 +17,8 @@ class AccessApi(Group):
     check = Alias(SecretsCalls.check_permission)
     #: Lists the grants. A caller without the right "permissions" sees only its own.
     list_grants = Alias(SecretsCalls.grants)
-    #: Adds rights to those that the principal has in this scope. The first grant turns permissions
-    #: on, and must make the caller "admin". A client's project limits the scope to that project.
+    #: Adds rights to those that the principal has in this scope. The first grant also stores the
+    #: owner as "admin". A client's project limits the scope to that project.
     grant = Alias(SecretsCalls.grant)
     #: Like `grant`, but replaces the rights and users that the principal has in this scope.
     set_grant = Alias(SecretsCalls.set_grant)
@@ -38,8 +38,6 @@ class AccessApi(Group):
     create_login_link = Alias(SecretsCalls.create_login_link)
     #: Lists the workloads that have host privileges, and the grants that lack the right "host".
     host_privileges = Alias(SecretsCalls.host_privileges)
-    #: Turns enforcement of the right "host" on or off. Existing jobs keep running as they are.
-    enforce_host_privileges = Alias(SecretsCalls.enforce_host_privileges)
     #: Lists who changed what, and what was refused, from the oldest record to the newest. Fails
     #: with `truncated` if records after `after` or `since` were evicted.
     audit = Alias(SecretsCalls.audit)

@@ -57,7 +57,7 @@ class CallerInfo:
 @dataclass(slots=True, kw_only=True)
 class PermissionCheck:
     is_allowed: bool = False
-    #: False: there is no grant, so everybody may do everything.
+    #: False: the cluster is insecure, so everybody may do everything.
     is_enforced: bool = False
     #: Why it is not allowed.
     reason: str = ""

@@ -44,14 +44,12 @@ class PrivilegedWorkload:
     kind: str = ""
     name: str = ""
     #: The settings that need the right "host": "network.mode = host". With only "confined = false",
-    #: it asks for no privilege, and deploying it again under enforcement can confine it.
+    #: it asks for no privilege, and deploying it again in a shared cluster can confine it.
     privileges: list[str] = field(default_factory=list)
 
 
 @dataclass(slots=True, kw_only=True)
 class HostPrivilegeReport:
-    #: False: whoever may run a task may give it host privileges.
-    is_enforced: bool = False
     workloads: list[PrivilegedWorkload] = field(default_factory=list)
     #: The grants with these ids allow running code, but lack "host".
     grants: list[str] = field(default_factory=list)

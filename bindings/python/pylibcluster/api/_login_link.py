@@ -8,5 +8,5 @@ from dataclasses import dataclass
 @dataclass(slots=True, kw_only=True)
 class LoginLink:
     url: str = ""
-    #: Empty: the cluster has no permissions, so the link needs no login.
+    #: Empty: the cluster is insecure, so the link needs no login.
     principal: str = ""

@@ -41,8 +41,8 @@ class AccessApi {
   Op<std::vector<GrantRecord>> list_grants() const {
     return client_.grants();
   }
-  // Adds rights to those that the principal has in this scope. The first grant turns permissions
-  // on, and must make the caller "admin". A client's project limits the scope to that project.
+  // Adds rights to those that the principal has in this scope. The first grant also stores the
+  // owner as "admin". A client's project limits the scope to that project.
   Op<GrantRecord> grant(
       std::string principal,
       std::vector<std::string> rights,
@@ -110,12 +110,6 @@ class AccessApi {
   // Lists the workloads that have host privileges, and the grants that lack the right "host".
   Op<HostPrivilegeReport> host_privileges() const {
     return client_.host_privileges();
-  }
-  // Turns enforcement of the right "host" on or off. Existing jobs keep running as they are.
-  Op<void> enforce_host_privileges(
-      bool enforced,
-      ChangeOptions options = defaults_of<ChangeOptions>()) const {
-    return client_.enforce_host_privileges(enforced, std::move(options));
   }
   // Lists who changed what, and what was refused, from the oldest record to the newest. Fails with
   // `truncated` if records after `after` or `since` were evicted.

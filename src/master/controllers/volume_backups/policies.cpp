@@ -177,7 +177,7 @@ AppliedPolicy policy_of(const ClusterState& state, const std::vector<VolumeUse>&
     }
   }
   return {policy_of_project(state, project_of_name(uses.front().mount->source)),
-          registry::enforces_host_privileges(state.tables())};
+          registry::is_shared_cluster(state)};
 }
 
 std::vector<LiveVolume> live_volumes(const ClusterState& state,

@@ -53,7 +53,7 @@ HomeRequests::HomeRequests(runtime::Host& host, Log& log, master::MasterDriver& 
 void HomeRequests::on(Request request, Reply reply) {
   request.is_for_home = false;
   auto token = forwarding_token(request, host_.transport().uses_tls(),
-                                registry::AccessControl(state_).is_enforced());
+                                registry::AccessControl(state_).has_grants());
   if (!token || state_.format() < format_of_impersonation ||
       !admin::is_served_by_home(request.body))
     return handle_here_(std::move(request), std::move(reply));

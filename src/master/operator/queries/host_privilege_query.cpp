@@ -58,8 +58,7 @@ bool grant_includes(const GrantRecord* grant, Right right) {
 
 wire::HostPrivilegeRows host_privilege_rows(const View& view,
                                             const registry::CallerRights& rights) {
-  HostPrivilegeReport report{.is_enforced = registry::enforces_host_privileges(view.state),
-                             .workloads = privileged_workloads(view.state, rights)};
+  HostPrivilegeReport report{.workloads = privileged_workloads(view.state, rights)};
   const bool sees_all = rights.allows(Right::permissions, {});
   for (const auto& [id, grant] : view.state.grants) {
     if (!sees_all && !registry::AccessControl::concerns(grant, rights.caller())) continue;

@@ -1,4 +1,4 @@
-// Lists the workloads and the grants that enforcement of the right `host` concerns.
+// Lists the workloads that have host privileges, and the grants that lack the right `host`.
 #pragma once
 
 #include "api/wire/access_messages.hpp"

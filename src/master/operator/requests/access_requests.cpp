@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/model/aws_access_key.hpp"
+#include "api/model/caller.hpp"
 #include "api/model/group_names.hpp"
 #include "api/wire/access_messages.hpp"
 #include "base/bytes/sha256.hpp"
@@ -43,18 +44,14 @@ void set_grant(const Call& call, const wire::SetGrantRequest& set) {
   grant.set_at = call.at.wall;
   grant.set_by = call.request.who;
   if (!call.is_valid(problem_of(grant))) return;
-  if (!registry::AccessControl(call.state).is_enforced()) {
+  if (!registry::AccessControl(call.state).has_grants()) {
     if (call.request.is_plain) return call.fail(Errc::unsupported, needs_tls);
     const Caller& caller = call.request.caller;
-    const bool is_for_caller =
-        is_for_permissions(grant) && registry::AccessControl::concerns(grant, caller);
-    if (!caller.is_trusted && !is_for_caller) {
-      return call.fail(
-          Errc::invalid_argument,
-          "from the first grant on, everybody needs rights, and you would have none: begin with "
-          "`cluster rights grant " +
-              (caller.name.empty() ? "NAME" : caller.name) + " admin`");
-    }
+    // A master's socket has no user, so it may name the only administrator.
+    const bool names_the_owner =
+        is_for_permissions(grant) && (registry::AccessControl::concerns(grant, caller) ||
+                                      (caller.is_trusted && caller.name != local_owner));
+    if (!names_the_owner) store_owners(call);
   }
   std::string what = "grant " + comma_list(grant.rights) + " to " + grant.id;
   call.propose(std::move(what), SetGrant{std::move(grant)});
@@ -170,42 +167,18 @@ void remove_token(const Call& call, const wire::RemoveTokenRequest& remove) {
                refusal_is_done);
 }
 
-std::string host_policy_text(const wire::SetHostPolicy& set) {
-  return set.is_enforced ? "enforce the right host" : "stop enforcing the right host";
-}
-
-RequestNeeds needs_for(const Context&, const wire::SetHostPolicy& set) {
-  return needs(host_policy_text(set), Right::permissions);
-}
-
-void set_host_policy(const Call& call, const wire::SetHostPolicy& set) {
-  if (!call.has_room()) return;
-  if (set.is_enforced == registry::enforces_host_privileges(call.state.tables()))
-    return call.reply(wire::Done{});
-  if (set.is_enforced && !registry::AccessControl(call.state).is_enforced()) {
-    return call.fail(Errc::invalid_argument,
-                     "there is no grant, so everybody has every right; begin with `cluster rights "
-                     "grant NAME admin`");
-  }
-  call.change_document(
-      registry::host_policy_document, host_policy_text(set), [set](const DocumentRecord*) {
-        if (!set.is_enforced) return ChangedDocument();
-        return ChangedDocument{.value = Bytes(std::string(registry::host_policy_value))};
-      });
-}
-
 void check_access(const Call& call, const wire::CheckAccess& check) {
   const registry::AccessControl access(call.state);
   const Caller& caller = call.request.caller;
   const AccessObject object = registry::with_role(call.state, check.object);
-  const bool is_free =
-      check.right == Right::host && !registry::enforces_host_privileges(call.state.tables());
-  call.reply(
-      wire::AccessAnswer{.principal = caller.name,
-                         .groups = caller.groups,
-                         .is_enforced = access.is_enforced(),
-                         .refusal = is_free ? "" : access.refusal(caller, check.right, object),
-                         .project = access.rights_of(caller).only_project()});
+  const bool is_insecure = access.is_open_to(caller) ||
+                           (caller.is_trusted && call.request.is_plain && !access.has_grants());
+  call.reply(wire::AccessAnswer{
+      .principal = caller.name,
+      .groups = caller.groups,
+      .is_enforced = !is_insecure,
+      .refusal = registry::refusal_of_check(call.state, caller, check.right, object),
+      .project = access.rights_of(caller).only_project()});
 }
 
 }  // namespace
@@ -221,9 +194,6 @@ RequestKind handle_with(Handler<wire::MakeTokenRequest> handler) {
 }
 RequestKind handle_with(Handler<wire::RemoveTokenRequest> handler) {
   return handler.needs<needs_for>().performs<remove_token>();
-}
-RequestKind handle_with(Handler<wire::SetHostPolicy> handler) {
-  return handler.needs<needs_for>().performs<set_host_policy>();
 }
 RequestKind handle_with(Handler<wire::CheckAccess> handler) {
   return handler.performs<check_access>();

@@ -89,7 +89,9 @@ Result<std::string> Follower::token_for(const HttpRequest& request,
   // The password of Basic authentication may have any bytes, even line breaks.
   if (!std::ranges::all_of(sender.token, [](char c) { return c >= ' ' && c <= '~'; }))
     sender.token = "invalid";
-  if (sender.is_trusted || sender.token.starts_with("cluster_")) return sender.token;
+  if (is_cluster_token(sender.token)) return sender.token;
+  if (request.is_from_owner && !leader.is_https) return std::string(forwarded_owner_token);
+  if (sender.is_trusted) return sender.token;
   return leader.is_https ? impersonation_token(sender) : std::string();
 }
 

@@ -11,9 +11,7 @@
 
 namespace cluster::gateway {
 
-// A forwarded request has its client's address in this header, and is not forwarded again.
-inline constexpr std::string_view forwarded_for_header = "cluster-forwarded-for";
-
+// A forwarded request has `forwarded_for_header`, and is not forwarded again.
 class Follower {
  public:
   struct Parts {

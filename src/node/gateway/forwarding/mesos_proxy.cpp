@@ -1,7 +1,5 @@
 #include "cluster/mesos_proxy.hpp"
 
-#include <unistd.h>
-
 #include <deque>
 #include <functional>
 #include <stop_token>
@@ -9,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/model/caller.hpp"
 #include "api/wire/access_messages.hpp"
 #include "base/files/client_socket.hpp"
 #include "client/start.hpp"
@@ -24,8 +23,7 @@ namespace gateway {
 namespace {
 
 std::optional<HttpResponse> refusal_of_other_user(int socket) {
-  const auto client = agentlib::find_client_socket(socket);
-  if (client && client->user == ::geteuid()) return std::nullopt;
+  if (agentlib::is_own_client(socket)) return std::nullopt;
   return refusal(403,
                  "This proxy belongs to another user; start yours with `cluster apis env mesos`\n");
 }
@@ -103,6 +101,8 @@ class MesosProxy::Impl {
     if (!caller) return caller.error();
     if (!caller->is_enforced) return {};
     if (!is_loopback(leader.endpoint)) return plain_text_refusal(leader);
+    // The master knows its own account without a credential.
+    if (caller->principal.empty() || is_owner_name(caller->principal)) return {};
     return Error{Errc::permission, leader.url() +
                                        " has no TLS, so it cannot see your certificate; use a "
                                        "token from `cluster tokens make` (--token)"};

@@ -53,10 +53,10 @@ bool creates_access(std::string_view method) {
          method == "create_login_link";
 }
 
-// Until then, nobody has a name here, so the first grant could lock everybody out.
-Error no_permissions_yet() {
+Error insecure_cluster() {
   return {Errc::unsupported,
-          "this cluster has no permissions yet: begin with `cluster rights grant NAME admin`"};
+          "this cluster is insecure, so it has no grants or tokens: start its masters and agents "
+          "with certificates"};
 }
 
 runtime::Host& lasting_host(const MasterParts& parts) {
@@ -204,8 +204,8 @@ void WebApi::dispatch(const WebRoute& route, const WebCall& call) {
     case WebHandler::openapi: return call.respond(openapi_document());
     case WebHandler::by_name:
       if (creates_access(route.id) &&
-          !registry::AccessControl(parts_.registry.state()).is_enforced())
-        return call.refuse(no_permissions_yet());
+          registry::AccessControl(parts_.registry.state()).is_open_to(call.caller))
+        return call.refuse(insecure_cluster());
       [[fallthrough]];
     case WebHandler::method:
     case WebHandler::coroutine:
@@ -378,7 +378,7 @@ void WebApi::perform(const WebCall& call, Result<WebChange> change) {
   const registry::AccessControl access(parts_.registry.state());
   if (!change) return call.refuse(change.error());
   const bool is_about_access = call.path[0] == "grants" || call.path[0] == "tokens";
-  if (is_about_access && !access.is_enforced()) return call.refuse(no_permissions_yet());
+  if (is_about_access && access.is_open_to(call.caller)) return call.refuse(insecure_cluster());
   calls_.start(*std::move(change), call);
 }
 

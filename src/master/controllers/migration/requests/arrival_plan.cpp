@@ -59,7 +59,7 @@ class ArrivalPlanner {
     auto workloads = decode_workloads(request_.project, request_.contents);
     if (!workloads) return workloads.error();
     workloads_ = std::move(workloads->all);
-    if (registry::enforces_host_privileges(view_)) {
+    if (registry::is_shared_cluster(view_)) {
       for (Workload& one : workloads_) confine_job(one.job);
     }
     auto report = simulate({});

@@ -198,7 +198,7 @@ Result<ProjectWorkloads> arriving_workloads(const ClusterState& state, const std
   if (auto problem = registry::problem_of_removed_team(state, workloads->project.role);
       !problem.empty())
     return Error{Errc::invalid_argument, "in the target, " + problem};
-  if (!registry::enforces_host_privileges(state.tables())) return workloads;
+  if (!registry::is_shared_cluster(state)) return workloads;
   for (Workload& one : workloads->all) {
     confine_job(one.job);
     if (!one.schedule) continue;

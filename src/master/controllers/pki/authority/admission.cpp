@@ -88,7 +88,7 @@ struct Application {
 
   std::optional<ClusterCommand> missing_grant(JoinTokenInfo token,
                                               const IdentityInfo& holder) const {
-    if (state.grants().empty()) return std::nullopt;  // A login must not turn permissions on.
+    if (state.grants().empty()) return std::nullopt;  // A login must not replace the owners.
     if (holder.kind == IdentityKind::agent) token.user = "agent:" + holder.name;
     GrantRecord grant = grant_of(token);
     grant.rights.clear();

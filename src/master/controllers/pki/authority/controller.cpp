@@ -5,7 +5,6 @@
 
 #include "api/model/format.hpp"
 #include "base/check.hpp"
-#include "master/state/host_policy.hpp"
 #include "master/state/revoked_users.hpp"
 
 namespace cluster::pki {
@@ -25,21 +24,15 @@ ClusterCommand by_masters(std::string what, WallTime now, ClusterCommand command
   return audited(masters_principal, std::move(what), now, std::move(command));
 }
 
-// The grant comes first, so nobody else ever has a certificate while everything is allowed.
+// The grant comes first, so that users who log in get only the rights of their join tokens.
 Change found_cluster(const ClusterState& state, const Documents& documents, const Founder& founder,
                      WallTime now) {
   if (!documents.authority && state.grants().empty()) {
-    if (state.format() >= registry::format_of_teams &&
-        !registry::enforces_host_privileges(state.tables())) {
-      return by_masters(
-          "enforce the right host", now,
-          set_document(state, registry::host_policy_document, registry::host_policy_value, now));
-    }
     GrantRecord grant;
     grant.id = grant.principal = grant.set_by = masters_principal;
     grant.rights = {"admin"};
     grant.set_at = now;
-    return by_masters("turn permissions on", now, SetGrant{std::move(grant)});
+    return by_masters("grant admin to the masters", now, SetGrant{std::move(grant)});
   }
   if (!state.documents().contains(authority_document)) {
     return by_masters(

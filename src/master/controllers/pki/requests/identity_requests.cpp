@@ -52,8 +52,6 @@ std::string problem_of_join_token(const wire::AddJoinTokenRequest& add, const Gr
     return "a token for a user needs a name of 1 to 64 letters, digits, '.', '-' or '_', other "
            "than 'master'";
   if (grant.rights.empty()) return "";
-  if (state.grants().empty())
-    return "permissions are off, so a token cannot grant rights; see `cluster rights --help`";
   if (auto problem = registry::problem_of_removed_team(state, grant); !problem.empty())
     return problem;
   return is_for_ingress ? "" : problem_of(grant);
@@ -86,6 +84,7 @@ void add_join_token(const Call& call, const wire::AddJoinTokenRequest& add) {
                                    .created_at = call.at.wall};
   if (!call.is_valid(problem_of_join_token(add, pki::grant_of(token.info), call.state))) return;
   if (add.kind == IdentityKind::user) end_earlier_sessions(call, add.user);
+  if (!token.info.rights.empty()) store_owners(call);
   call.change_document(
       pki::token_document(token.info.id), join_token_text(add),
       [token](const DocumentRecord* known) -> Result<ChangedDocument> {

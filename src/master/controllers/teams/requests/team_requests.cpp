@@ -8,6 +8,7 @@
 #include "base/reasons/reasons.hpp"
 #include "master/authority/documents.hpp"
 #include "master/controllers/teams/requests/team_remains.hpp"
+#include "master/operator/local_users.hpp"
 #include "master/operator/migration/admission.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/teams.hpp"
@@ -142,6 +143,7 @@ void store_team(const Call& call, const wire::ChangeTeamRequest& request) {
   if (!team) return call.fail(team.error());
   if (call.request.is_dry_run || documents::teams.find(call.state, request.role).exists())
     return call.reply(wire::Done{});
+  store_owners(call);
   call.effects.propose(documents::teams.write(team->role, *team, 0, call.at.wall),
                        [&state = call.state, reply = call.reply, role = team->role](
                            master::Timestamp, const Result<void>& result, master::Effects&) {

@@ -111,7 +111,7 @@ Op<wire::AdminBody> CallerBackend::send_to_agent(admin::Envelope envelope) {
   }
   // Without grants, an agent verifies only the tokens of tasks.
   if (is_task_token(sender_.token) &&
-      !registry::AccessControl(parts_.registry.state()).is_enforced()) {
+      !registry::AccessControl(parts_.registry.state()).has_grants()) {
     envelope.token = sender_.token;
     return network().send(std::move(envelope));
   }

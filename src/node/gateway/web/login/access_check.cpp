@@ -71,10 +71,9 @@ Result<std::string> check_access(const WebCall& call, const ClusterState& state)
   const Caller who = is_about_caller ? call.caller : caller_named(principal);
   const AccessObject named{
       .role = call.parameter("role"), .job = call.parameter("job"), .user = call.parameter("user")};
-  const bool is_free = *right == Right::host && !registry::enforces_host_privileges(state.tables());
   const std::string why =
-      is_free ? "" : access.refusal(who, *right, registry::with_role(state, named));
-  return access_decision_table().json({who.name, access.is_enforced(), why});
+      registry::refusal_of_check(state, who, *right, registry::with_role(state, named));
+  return access_decision_table().json({who.name, !access.is_open_to(call.caller), why});
 }
 
 }  // namespace cluster::gateway

@@ -113,7 +113,7 @@ void Sessions::describe(const WebCall& call) const {
                             }
                           });
   SessionResponse session{.principal = call.caller.name,
-                          .is_enforced = access.is_enforced(),
+                          .is_enforced = !call.is_admitted || !access.is_open_to(call.caller),
                           .cluster = settings_.cluster_name.empty()
                                          ? hex_of(state.cluster().value())
                                          : settings_.cluster_name,

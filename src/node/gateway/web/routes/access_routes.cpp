@@ -24,9 +24,7 @@ void add_permission_routes(RouteTable& table) {
       .sends(wire::GetAccess())
       .lists("GrantRow");
   table.post("grants", "set_grant", "Set a grant")
-      .note(
-          "Replaces what the principal has for this role and job. The first grant of a cluster "
-          "cannot be made over HTTP.")
+      .note("Replaces what the principal has for this role and job.")
       .sends(wire::SetGrantRequest())
       .changes(new_grant)
       .body(shape_of<GrantBody>(), "principal rights")
