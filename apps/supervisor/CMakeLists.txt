@@ -44,7 +44,7 @@ set_target_properties(cluster_supervisor PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/apps/cluster)  # Beside the program `cluster`.
 target_include_directories(cluster_supervisor PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/src
   ${PROJECT_SOURCE_DIR}/include)
-target_link_libraries(cluster_supervisor PRIVATE cluster_options)
+target_link_libraries(cluster_supervisor PRIVATE cluster_options Threads::Threads)
 cluster_unity(cluster_supervisor)
 if(NOT CLUSTER_SANITIZE)
   if(NOT CMAKE_CXX_FLAGS MATCHES "-O0")

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <ctime>
 #include <utility>
 
 #include "agentlib/process/run_files.hpp"
@@ -15,30 +14,25 @@ static_assert(2 * lease_read_pause < cluster::fence_after_min);
 // The timeout of poll(2) does not count a suspension of the machine, so it must be short.
 constexpr int lease_check_pause_ms = 100;
 
-cluster::Time time_since_boot() {
-  timespec now{};
-  ::clock_gettime(CLOCK_BOOTTIME, &now);
-  return cluster::Time(std::chrono::seconds(now.tv_sec) +
-                       std::chrono::microseconds(now.tv_nsec / 1000));
-}
-
 }  // namespace
 
-LeaseWatch::LeaseWatch(std::string path) : path_(std::move(path)) {
+LeaseWatch::LeaseWatch(std::string path, std::vector<std::string> cgroups)
+    : path_(std::move(path)), cgroups_(std::move(cgroups)) {
   if (!path_.empty()) lease_ = cluster::agentlib::read_first_lease(path_);
 }
 
 int LeaseWatch::take_due_signal() {
   if (path_.empty()) return 0;
-  const cluster::Time now = time_since_boot();
-  if (has_expired_) {
-    if (now < lease_.kill_at) return 0;
+  const cluster::Time now = cluster::agentlib::time_since_boot();
+  if (has_expired()) {
+    if (now < lease_.kill_at && !watchdog_.has_killed()) return 0;
     path_.clear();
     return cluster::agentlib::destroy_signal;
   }
   if (now < std::min(read_at_, lease_.stop_at)) return 0;
   read_at_ = now + lease_read_pause;
   lease_ = cluster::agentlib::read_lease(path_).value_or(lease_);
+  if (lease_ != cluster::VolumeLease()) watchdog_.start(path_, lease_.kill_at, cgroups_);
   has_expired_ = lease_.stop_at <= now;
   return has_expired_ ? cluster::agentlib::terminate_signal : 0;
 }

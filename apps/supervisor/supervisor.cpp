@@ -262,6 +262,7 @@ void Supervisor::reap() {
     if (member != members_.end()) ::kill(-process, SIGKILL);
     int status = 0;
     ::waitpid(process, &status, 0);
+    lease_.on_reaped(process);
     if (member != members_.end()) on_ended(*member, member->on_reaped(status));
   }
 }

@@ -66,7 +66,7 @@ class Supervisor {
   std::list<Member>::iterator next_;
   TaskInput input_;
   cluster::agentlib::TaskGuard guard_{run_};
-  LeaseWatch lease_{order_.lease};
+  LeaseWatch lease_{order_.lease, order_.cgroups};
   std::int64_t input_until_ = 0;  // When to give up waiting for a client; 0: nobody waits.
   std::optional<cluster::agentlib::ExitRecord> result_;  // Set once the task is to end.
   std::int64_t kill_at_ = 0;     // When to kill what has not ended after `result_` was set.

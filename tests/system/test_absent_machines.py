@@ -1,6 +1,8 @@
 """Machines without a leader: their volumes are fenced, their ingress serves, and they can join again."""
 import contextlib
 import http.client
+import os
+import pathlib
 import shutil
 import signal
 import unittest
@@ -71,6 +73,22 @@ class AbsentMachines(test_recovery.Machines):
         self.ok("agents", "reactivate", "a")
         self.ok("replace-machine", "b", "--allow-empty")
         self.assertFalse(alive(int(pid.read_text())))
+
+    def test_fencing_stops_a_database_whose_supervisor_is_blocked(self) -> None:
+        self.set_up("b", "join", self.ok("join-tokens", "create", "agent"), "--fence-after", "5s")
+        self.ok("agents", "deactivate", "a")
+        process = self.deploy()
+        supervisor = int(pathlib.Path(f"/proc/{process}/stat").read_text("utf-8").rpartition(")")[2].split()[1])
+
+        os.kill(supervisor, signal.SIGSTOP)  # As a disk that hangs does, in any write of output.
+        self.nodes["b"].send_signal(signal.SIGSTOP)
+
+        until(lambda: any(row.get("fence_wait_seconds") == 0 for row in self.rows("agents")), 30, "the leader relies on it")
+        self.assertFalse(alive(process))
+        self.nodes["b"].send_signal(signal.SIGCONT)
+        os.kill(supervisor, signal.SIGCONT)
+        until(lambda: "had no leader" in self.ok("tasks", "--json") + self.ok("events", "--since", "10m"), 30, "it is fenced")
+        self.expect_row()
 
     def test_an_agent_is_gone_only_after_fencing_has_stopped_its_database(self) -> None:
         self.set_up("b", "join", self.ok("join-tokens", "create", "agent"), "--fence-after", "5s")

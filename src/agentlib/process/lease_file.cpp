@@ -4,7 +4,9 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <chrono>
 #include <cstddef>
+#include <ctime>
 #include <string_view>
 
 #include "agentlib/process/process_mark.hpp"
@@ -31,6 +33,12 @@ bool take_lease_time(std::string_view& line, Time& time) {
 
 }  // namespace
 
+Time time_since_boot() {
+  timespec now{};
+  ::clock_gettime(CLOCK_BOOTTIME, &now);
+  return Time(std::chrono::seconds(now.tv_sec) + std::chrono::microseconds(now.tv_nsec / 1000));
+}
+
 std::optional<VolumeLease> read_lease(const std::string& path) {
   const auto text = read_file(path, 2 * lease_line_size);
   if (!text || text->size() != 2 * lease_line_size) return std::nullopt;
@@ -48,17 +56,22 @@ VolumeLease read_first_lease(const std::string& path) {
   return read_lease(path).value_or(expired_lease);  // The first read may have met a write.
 }
 
-int write_lease(const std::string& directory, const VolumeLease& lease) {
+std::string lease_file_text(const VolumeLease& lease) {
   std::string line = std::to_string(lease.stop_at.time_since_epoch().count()) + " " +
                      std::to_string(lease.kill_at.time_since_epoch().count()) + " " + boot_id();
   line.resize(lease_line_size - 1, ' ');
   line += '\n';
+  return line + line;
+}
+
+int write_lease(const std::string& directory, const VolumeLease& lease) {
+  const std::string text = lease_file_text(lease);
   const std::string path = directory + "/" + lease_file;
   // A crash of the machine ends every lease, so only the fact that there is one must be durable.
   const bool has_lease = read_lease(path).value_or(VolumeLease()) != VolumeLease();
-  if (!has_lease) return write_file(directory, lease_file, line + line, {.durable = true});
+  if (!has_lease) return write_file(directory, lease_file, text, {.durable = true});
   const OwnedFile file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
-  return file ? write_all(file.get(), line + line) : errno;
+  return file ? write_all(file.get(), text) : errno;
 }
 
 }  // namespace cluster::agentlib

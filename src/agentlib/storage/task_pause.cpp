@@ -146,7 +146,9 @@ std::string set_suspended(const std::string& run, bool is_wanted) {
         error == 0 ? stop_processes({run}) : "cannot write to " + run + ": " + std::strerror(error);
     if (problem.empty()) return signal_exec_commands(run, SIGSTOP), problem;
   }
-  if (::unlink((run + "/" + suspension_file).c_str()) != 0) return problem;
+  // On a frozen file system, `unlink` blocks even if there is no such file.
+  const std::string mark = run + "/" + suspension_file;
+  if (::access(mark.c_str(), F_OK) != 0 || ::unlink(mark.c_str()) != 0) return problem;
   signal_exec_commands(run, SIGCONT);
   if (lacks_pause_marker(run)) continue_processes({run});
   return problem;
