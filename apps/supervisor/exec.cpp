@@ -65,6 +65,7 @@ struct Request {
   std::string directory = ".";
   std::string user;
   bool is_privileged = false;
+  CheckedServer server{};  // Only for a network check.
 
   bool is_check() const { return way == exec_tcp || way == exec_http || way == exec_https; }
   bool is_of_volumes() const { return way.ends_with("-volume") || way.ends_with("-copies"); }
@@ -105,11 +106,10 @@ void reset_signals() {
 int check(const Request& request) {
   reset_signals();
   const auto& arguments = request.arguments;
-  const auto port = static_cast<std::uint16_t>(std::atoi(arguments[0].c_str()));
-  if (request.way == exec_tcp) return check_tcp(port) ? 0 : 1;
+  if (request.way == exec_tcp) return check_tcp(request.server) ? 0 : 1;
   const std::string path = arguments.size() > 1 ? arguments[1] : "/";
-  if (request.way == exec_http) return check_http(port, path) ? 0 : 1;
-  return check_https(port, path) ? 0 : 1;
+  if (request.way == exec_http) return check_http(request.server, path) ? 0 : 1;
+  return check_https(request.server, path) ? 0 : 1;
 }
 
 void complain(const std::string& what) {
@@ -456,6 +456,10 @@ int run_in_task(int count, char** arguments) {
     of_check.arguments = request.arguments;
     fill_in_references(of_check);
     request.arguments = std::move(of_check.arguments);
+  }
+  if (request.is_check()) {
+    const auto port = static_cast<std::uint16_t>(std::atoi(request.arguments[0].c_str()));
+    request.server = find_checked_server(request.run, port);
   }
   // The task's supervisor is out of reach from inside the user namespace.
   add_kept_secrets(*order, task->pid);

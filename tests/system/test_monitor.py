@@ -1,4 +1,5 @@
 """`cluster top` and `cluster volumes`, metrics of tasks, and https checks in a real cluster."""
+import json
 import os
 import subprocess
 import unittest
@@ -20,6 +21,15 @@ context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
 context.load_cert_chain("CERT", "KEY")
 server.socket = context.wrap_socket(server.socket, server_side=True)
 server.serve_forever()
+"""
+# Answers /STATUS with that status, after two interim responses.
+HINTING_SERVER = """
+import os, socket
+hints = b"HTTP/1.1 103 Early Hints\\r\\nLink: <" + b"a" * 9000 + b">\\r\\n\\r\\nHTTP/1.1 102 Processing\\r\\n\\r\\n"
+listener = socket.create_server(("", int(os.environ["PORT0"])))
+while True:
+    with listener.accept()[0] as client:
+        client.sendall(hints + b"HTTP/1.1 " + client.recv(999).split()[1][1:] + b" Done\\r\\n\\r\\n")
 """
 
 
@@ -66,6 +76,17 @@ class MonitorTest(ClusterTest):
         self.assertEqual([], self.cluster.json("volumes"))
         missing = self.cluster("volumes", "--remove", "precious")
         self.assertIn("no connected agent has a volume 'precious'", missing.stderr)
+
+    def test_an_http_check_takes_the_status_after_interim_responses(self):
+        for status, is_ready in (("200", True), ("503", False)):
+            job = self.cluster.submit(
+                f'name = "hints"\nkind = "service"\ncommand = {json.dumps(["python3", "-c", HINTING_SERVER])}\n'
+                'cpus = 0.1\nmem = 64\nnetwork.ports = [{ name = "http" }]\n[[checks]]\nkind = "http"\n'
+                f'purpose = "readiness"\npath = "/{status}"\ninterval = "100ms"\ngrace = "0s"\n')
+            until(lambda job=job, is_ready=is_ready: any(
+                row["ready"] is is_ready and (is_ready or "status 503" in row["why"]) for row in self.cluster.tasks(job)),
+                  30, f"the result of {status}")
+            self.cluster("kill", "--wait", job, check=True)
 
     def test_an_https_check_succeeds_and_fails_by_the_status(self):
         port = free_ports(1)[0]

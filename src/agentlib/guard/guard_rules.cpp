@@ -104,7 +104,7 @@ std::string output_chain(const GuardFacts& facts) {
   rules += "    " + is_in_cgroup(setup, setup.tasks) + "accept\n    meta skgid " +
            std::to_string(proxy_group) + " goto proxy\n";
   if (!setup.agent.empty()) {
-    for (const char* loopback : {"ip daddr 127.0.0.1", "ip6 daddr ::1"}) {  // Health checks.
+    for (const char* loopback : {"ip saddr 127.0.0.1", "ip6 saddr ::1"}) {  // Health checks.
       rules += rule_for(is_in_cgroup(setup, setup.agent) + loopback + " th dport",
                         elements_of(facts.closed), vouch);
     }

@@ -12,6 +12,7 @@
 #include "agentlib/modules/missing_modules.hpp"
 #include "agentlib/preparation/task_access.hpp"
 #include "agentlib/preparation/volume_health.hpp"
+#include "agentlib/process/check_address.hpp"
 #include "agentlib/process/host_file.hpp"
 #include "agentlib/process/lease_file.hpp"
 #include "agentlib/process/mesos_variables.hpp"
@@ -25,8 +26,11 @@
 #include "api/wire/spec_codec.hpp"
 #include "base/check.hpp"
 #include "base/files/confined_directory.hpp"
+#include "base/files/record_fields.hpp"
 #include "base/files/worker.hpp"
+#include "base/task/check_label.hpp"
 #include "base/task/registry_secret.hpp"
+#include "base/task/task_ports.hpp"
 
 namespace cluster::agentlib {
 
@@ -36,6 +40,27 @@ namespace {
 
 constexpr std::chrono::seconds progress_pause{3};  // Each message is stored and sent.
 constexpr std::string_view restarts_variable = "CLUSTER_RESTARTS=";
+
+// Returns 0 or an errno. On the machine's network, clients are led only to the task's own ports.
+int write_check_address(const TaskSpec& spec, const std::string& run) {
+  const auto machine = spec.labels.find(check_host_label);
+  const NetworkSettings& network = spec.settings.network;
+  if (machine == spec.labels.end() || network.mode == NetworkMode::none) return 0;
+  std::string text;
+  if (network.mode == NetworkMode::host) {
+    put_field(text, "machine", machine->second);
+    const std::vector<std::uint64_t> own = first_ports(spec.resources, UINT16_MAX);
+    const auto add_ports = [&](const std::vector<HealthCheck>& checks) {
+      for (const HealthCheck& check : checks) {
+        const std::uint16_t port = port_of(check, network, spec.resources);
+        if (std::ranges::count(own, port) > 0) put_field(text, "port", std::to_string(port));
+      }
+    };
+    add_ports(spec.settings.checks);
+    for (const TaskContainer& container : spec.settings.containers) add_ports(container.checks);
+  }
+  return write_file(run, check_address_file, text, {});
+}
 
 }  // namespace
 
@@ -221,6 +246,8 @@ void ProcessLauncher::run_order(const TaskKey& key, Run& run, const Request& req
   }
   if (needs_lease(key, spec.settings)) order.lease = options_.directory + "/" + lease_file;
   if (request.ends_with_agent) {
+    if (const auto own = spec.labels.find(own_lease_label); own != spec.labels.end())
+      order.lease = options_.directory + "/" + own_leases_directory + "/" + own->second;
     auto life = life_.path();
     if (!life) return fail(key, run, "disk", life.error().context);
     order.life = *life;
@@ -239,7 +266,9 @@ void ProcessLauncher::run_order(const TaskKey& key, Run& run, const Request& req
     return fail(key, run, is_wrong ? "launch_failed" : "disk", listed.error().context);
   }
   const std::string directory = run_directory(options_.directory, key);
-  if (int code = write_orders(directory, order)) {
+  int code = write_check_address(spec, directory);
+  if (code == 0) code = write_orders(directory, order);
+  if (code != 0) {
     return fail(key, run, "disk", "cannot write " + directory + ": " + std::strerror(code));
   }
   run.starts_later = starts_later(order);

@@ -281,6 +281,7 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     if (task.settings.keep_files) label_kept_files(registry_, record, task);
     task.labels.erase(task_address_label);
     if (address) give_address(task, *address, stage, index);
+    if (record.has_safe_defaults) label_check_host(task, agent->endpoint);
     if (!excluded->empty() || parts.has_reserved()) refused_.erase(stage);
     if (const Executors executors = executors_of(record, spec)) {
       task.settings.executor = executors->at(agent->id).value();

@@ -11,6 +11,7 @@
 #include "api/model/stage_results.hpp"
 #include "api/model/task_class.hpp"
 #include "base/check.hpp"
+#include "base/task/check_label.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_needs.hpp"
 #include "base/text/json_writer.hpp"
@@ -162,6 +163,16 @@ void add_outputs(TaskSpec& task, const JobRecord& record, const std::vector<std:
     }
     if (!job.stages[stage].settings.outputs.empty()) add_stage_files(task, record, stage, state);
   }
+}
+
+void label_check_host(TaskSpec& task, const Endpoint& agent) {
+  const auto uses_network = [](const std::vector<HealthCheck>& checks) {
+    return std::ranges::any_of(
+        checks, [](const HealthCheck& check) { return check.kind != CheckKind::command; });
+  };
+  if (uses_network(task.settings.checks) ||
+      std::ranges::any_of(task.settings.containers, uses_network, &TaskContainer::checks))
+    task.labels[check_host_label] = agent.host == "localhost" ? "127.0.0.1" : agent.host;
 }
 
 void drop_optional_settings(TaskSpec& task, const std::vector<AgentFeature>* features) {

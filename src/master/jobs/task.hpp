@@ -22,6 +22,9 @@ std::string task_name_of(const JobSpec&, const StageSpec&);
 
 TaskSpec task_of(const JobSpec&, const JobRef&);
 
+// Makes the task's network checks connect to the address that its clients use.
+void label_check_host(TaskSpec&, const Endpoint& agent);
+
 // Adds what the tasks of these stages have left: results as variables, and where their files are.
 // `features` are those of the task's agent, or null.
 void add_outputs(TaskSpec&, const JobRecord&, const std::vector<std::size_t>& stages,
