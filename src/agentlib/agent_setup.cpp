@@ -238,6 +238,8 @@ Result<void> check_options(const AgentOptions& options, const AgentModules& modu
 
 Result<FenceOptions> open_fence(const AgentOptions& options, const std::vector<TaskRow>& tasks,
                                 Time now) {
+  std::error_code ignored;
+  std::filesystem::remove_all(options.directory + "/" + own_leases_directory, ignored);
   const std::string path = options.directory + "/" + lease_file;
   const VolumeLease stored = read_first_lease(path);
   FenceOptions fence{.after = options.fence_after,

@@ -20,12 +20,21 @@ class PieceInstance : public std::enable_shared_from_this<PieceInstance> {
   // Called from any thread.
   using Tell = std::function<void(const PieceInstance&, Word, std::string why)>;
 
+  // The lease under which this copy got the piece.
+  struct Lease {
+    LeaseId id;
+    // No other copy starts the piece before the returned time. Called from any thread.
+    std::function<Time()> sure_until;
+  };
+
   PieceInstance(std::string its_kind, std::uint32_t its_number, Revision its_token,
-                std::string its_former, std::shared_ptr<Executor> delivery, Tell tell)
+                std::string its_former, Lease its_lease, std::shared_ptr<Executor> delivery,
+                Tell tell)
       : kind(std::move(its_kind)),
         number(its_number),
         token(its_token),
         former(std::move(its_former)),
+        lease(std::move(its_lease)),
         delivery_(std::move(delivery)),
         tell_(std::move(tell)) {}
 
@@ -54,6 +63,7 @@ class PieceInstance : public std::enable_shared_from_this<PieceInstance> {
   const std::uint32_t number;
   const Revision token;
   const std::string former;
+  const Lease lease;
 
  private:
   const std::shared_ptr<Executor> delivery_;
@@ -66,6 +76,7 @@ class PieceInstance : public std::enable_shared_from_this<PieceInstance> {
 
 struct WorkAccess {
   static Piece piece(std::shared_ptr<PieceInstance> instance) { return Piece(std::move(instance)); }
+  static const PieceInstance& instance(const Piece& piece) { return *piece.instance_; }
 };
 
 namespace work {

@@ -192,8 +192,14 @@ void Keeper::act(const std::string& kind, Offer& offer, const Holder::Actions& a
           raw->on_word(name, piece, token, word, std::move(why));
         });
       };
-      auto instance = std::make_shared<Instance>(kind, action.piece, action.token, action.former,
-                                                 host_.delivery(), std::move(tell));
+      auto sure_until = [weak = std::weak_ptr(registry_), lease = self_] {
+        const auto registry = weak.lock();
+        return registry ? RegistryAccess::backend(*registry).sure_until(lease) : Time();
+      };
+      auto instance = std::make_shared<Instance>(
+          kind, action.piece, action.token, action.former,
+          Instance::Lease{.id = self_, .sure_until = std::move(sure_until)}, host_.delivery(),
+          std::move(tell));
       offer.instances[action.piece] = instance;
       offer.handlers.start(WorkAccess::piece(std::move(instance)));
       continue;

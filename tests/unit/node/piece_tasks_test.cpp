@@ -1,5 +1,8 @@
 // Tests pieces of shared work that are programs, on the agents of two nodes.
 #include <signal.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include <chrono>
 #include <filesystem>
@@ -20,7 +23,10 @@ struct Folder {
     REQUIRE(::mkdtemp(name.data()) != nullptr);
     path = name;
   }
-  ~Folder() { std::filesystem::remove_all(path); }
+  ~Folder() {
+    std::error_code ignored;  // A supervisor may still record the end of its task.
+    std::filesystem::remove_all(path, ignored);
+  }
   // Returns the process that runs a piece, which it writes to a file. 0: none yet.
   pid_t process_of(int piece) const {
     pid_t process = 0;
@@ -86,5 +92,39 @@ TEST_CASE("pieces that are programs run, are started again, and end with their n
   work = Error{Errc::closed, ""};
   node->close();
   CHECK(soon([&] { return !is_running(last); }));
+}
+
+TEST_CASE("the task of a piece outlasts renewals, and is killed while its copy is paused",
+          "[node]") {
+  const Folder folder;
+  const Endpoint listen{"127.0.0.1", test::free_port()};
+  const pid_t copy = ::fork();
+  REQUIRE(copy >= 0);
+  if (copy == 0) {
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    Runtime runtime = Runtime::threads({.security = cluster::Insecure{}});
+    auto node = Node::open(
+        runtime, {.directory = folder.path / "node",
+                  .listen = listen,
+                  .formation = Formation::single(),
+                  .agent = AgentOptions{.supervisor = CLUSTER_TEST_SUPERVISOR, .cgroups = false}});
+    auto work = node.value().open_work({.ttl = std::chrono::seconds(2)});
+    // The task reports only after its first lease would have ended.
+    const auto kind = work.value().provide("program", {}, node->run_as_tasks([&](const Piece&) {
+      TaskSpec task;
+      task.command.shell =
+          "sleep 3; echo $$ > " + (folder.path / "0").string() + "; exec sleep 1000";
+      task.resources = Resources::parse("cpus:0.1").value();
+      return task;
+    }));
+    for (;;) ::pause();
+  }
+  CHECK(soon([&] { return is_running(folder.process_of(0)); }));
+
+  ::kill(copy, SIGSTOP);
+
+  CHECK(soon([&] { return !is_running(folder.process_of(0)); }));
+  ::kill(copy, SIGKILL);
+  ::waitpid(copy, nullptr, 0);
 }
 #endif
