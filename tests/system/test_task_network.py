@@ -54,6 +54,7 @@ SERVICES = {
     "shop~vault": (2, 'allow_from = ["web", "default~plain"]'),
     "blog~web": (1, 'network = { publish = ["7200:7000"] }'),
     "plain": (1, 'network = { mode = "host", names = true }'),
+    "default-db": (2, 'network = { ports = ["sql=7000"] }'),
     "bridged": (2, 'network = { mode = "bridge", ports = ["tcp=7000"] }'),
 }
 
@@ -159,7 +160,51 @@ class TaskNetworkTest(unittest.TestCase):
         closed = [f"{address(2)}:{port}" for port in (7000, 31000, 31001) if port != mapped] + [self.cache]
         self.assertEqual(set(connect_from([], *closed)), {"refused"})
         self.assertEqual(connect_from([], f"{address(1)}:7200", f"{address(2)}:7200"),
-                         [address(254), self.gateway(self.db)])
+                         [self.gateway(self.web), self.gateway(self.db)])
+        # Without a firewall, the kernel carries them, and the instance sees its client.
+        command(*on(1), "iptables", "-P", "FORWARD", "ACCEPT")
+        self.addCleanup(command, *on(1), "iptables", "-P", "FORWARD", "DROP")
+        until(lambda: connect_from([], f"{address(1)}:7200") == [address(254)], 15, "the proxy is bypassed")
+
+    def test_a_declared_port_of_the_default_project_is_closed_to_other_machines_and_projects(self):
+        row = self.rows["default-db"]
+        places = [f"{address(2)}:{port}" for port in range(31000, 31004)
+                  if port != self.rows["bridged"]["ports"][0]["port"]]
+        self.assertEqual(set(connect_from([], *places) + self.ask("blog~web", row["address"], *places)), {"refused"})
+        self.assertEqual(self.ask("plain", "default-db"), [self.gateway(self.web)])
+
+    def test_the_input_chain_of_a_firewall_decides_about_published_ports(self):
+        place = f"{address(2)}:7200"
+        inside = f"ct state established accept; iif lo accept; ip saddr {address(1)} accept; tcp dport 7002 accept;"
+        for chains in (f"chain input {{ type filter hook input priority 0; policy drop; {inside} }}; "
+                       "chain forward { type filter hook forward priority 0; policy drop; };",
+                       "chain input { type filter hook input priority 0; tcp dport 7200 drop; };"):
+            command(*on(2), "nft", f"table inet wall {{ {chains} }}")
+            try:
+                until(lambda: connect_from([], place) == ["TimeoutError"], 15, "the port is closed")
+                command(*on(2), "nft", "insert rule inet wall input tcp dport 7200 accept")
+                until(lambda: connect_from([], place) == [self.gateway(self.db)], 15, "the operator has opened it")
+            finally:
+                command(*on(2), "nft", "delete table inet wall")
+
+    def test_an_update_that_listens_only_on_loopback_fails(self):
+        listen = "import os, signal, socket, sys; s = socket.create_server((sys.argv[1], int(os.environ['PORT0']))); signal.pause()"
+        for machine, mode in ((2, "cluster"), (2, "host"), (2, "bridge"), (3, "cluster")):
+            name = f"local-{mode}-{machine}"
+            self.addCleanup(self.cluster, "kill", "--wait", name)
+
+            def deploy(host, machine=machine, mode=mode, name=name):
+                text = placed(name, machine, [listen, host]) + (
+                    f'kind = "service"\nnetwork = {{ mode = "{mode}", ports = [{{ name = "tcp" }}] }}\n'
+                    'checks = [{ kind = "tcp", interval = "200ms", grace = "3s" }]\n'
+                    'deployment = { healthy_for = "1ms", failures_max = 1 }\n')
+                return self.cluster("deploy", "--wait", self.cluster.file(text))
+
+            with self.subTest(name):
+                self.assertEqual(deploy("0.0.0.0").returncode, 0)
+                failed = deploy("127.0.0.1")
+                self.assertEqual(failed.returncode, 1)
+                self.assertIn("listens only on 127.0.0.1", failed.stdout + failed.stderr)
 
     def test_programs_of_machines_reach_tasks(self):
         self.assertEqual(connect_from(on(1), self.web, self.db), [self.gateway(self.web)] * 2)
@@ -172,6 +217,8 @@ class TaskNetworkTest(unittest.TestCase):
 
         self.run_cluster("projects", "set", "shop", "--allow", "blog")
         until(lambda: self.ask("blog~web", self.web, self.cache) == [self.blog] * 2, 10, "blog is admitted")
+        # The final dot rules out the search domains.
+        until(lambda: self.ask("blog~web", "cache.shop.") == [self.blog], 10, "the short name is the service")
         self.assertEqual(self.ask("blog~web", self.vault) + self.ask("shop~web", self.blog), ["refused"] * 2)
         self.run_cluster("projects", "set", "shop", "--disallow", "blog")
         until(lambda: self.ask("blog~web", self.cache) == ["refused"], 10, "blog is refused again")
@@ -234,7 +281,7 @@ class TaskNetworkTest(unittest.TestCase):
         finally:
             command(*on(2), "nft", "delete table inet wall")
             self.restart_agents()
-        until(lambda: connect_from([], published[0]) == [address(254)], 15, "the port is open by default")
+        until(lambda: connect_from([], published[0]) == [self.gateway(self.web)], 15, "the proxy carries the port again")
 
     def test_with_plain_routes(self):
         self.restart_agents("--network-backend", "routes")
@@ -261,6 +308,10 @@ class TaskNetworkTest(unittest.TestCase):
         [port] = self.cluster.instances("shop~redis")[0]["ports"]
         self.assertEqual(connect_from(on(3), f"{address(3)}:{port['port']}", f"127.0.0.1:{port['port']}"),
                          ["hello", "refused"])
+        self.assertEqual(connect_from([], f"{address(3)}:{port['port']}"), ["refused"])
+        self.run_cluster("deploy", "--project", "shop", "--wait", self.cluster.file(
+            text + 'name = "open"\nnetwork = { ports = [{ port = 6379, host_port = 31050 }] }'))
+        until(lambda: connect_from([], f"{address(3)}:31050") == ["hello"], 15, "a host port is open to all")
         self.assertIn("projects are not isolated", self.run_cluster("why", "shop~redis"))
         self.assertRegex(self.run_cluster("agents", "--features"), "network.address .*does not run as root")
 

@@ -32,7 +32,7 @@ constexpr SettingFlag setting_flags[] = {
      "SOURCE[:PATH]: a file or directory of this machine to put into the sandbox"},
     {"--output", "outputs", true, "A file, directory or pattern to keep for `cluster outputs`"},
     {"--isolate", "isolate", true, "A namespace of its own: pid, mount, ipc, uts, user or cgroup"},
-    {"--network", "network.mode", false, "host, none, bridge or cluster; with --port: bridge"},
+    {"--network", "network.mode", false, "host, none, bridge or cluster; with --port: cluster"},
     {"--port", "network.ports", true, "[NAME=]PORT[/udp] of the task, to be reached from outside"},
     {"--check", "checks", true, "Health check: a shell command that succeeds"},
     {"--check-http", "checks", true, "Health check: an HTTP GET of [PORT]/PATH"},

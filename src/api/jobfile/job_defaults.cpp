@@ -108,7 +108,9 @@ void choose_network(TaskSettings& settings) {
   const auto& ports = settings.network.ports;
   const bool has_own = std::any_of(ports.begin(), ports.end(),
                                    [](const PortMapping& mapping) { return mapping.port != 0; });
-  if (has_own) settings.network.mode = NetworkMode::bridge;
+  // Every machine can connect to the ports of the bridge, so only a `host_port` asks for it.
+  const bool is_open = std::ranges::any_of(ports, &PortMapping::host_port);
+  if (has_own) settings.network.mode = is_open ? NetworkMode::bridge : NetworkMode::cluster;
   if (settings.network.internal || !settings.network.segments.empty() ||
       (ports.empty() && !settings.allow_from.empty())) {
     settings.network.mode = NetworkMode::cluster;

@@ -137,10 +137,10 @@ void describe_mapped_instances(const ReachFacts& facts, std::vector<std::string>
       hosts.push_back(row.hostname);
   }
   if (hosts.empty()) return;
-  lines.push_back(
-      "the agent on " + first_names(hosts, hosts_named_max) +
-      " has no task network (see `cluster agents --features`): only declared and EXPOSE ports work "
-      "there, and projects are not isolated");
+  lines.push_back("the agent on " + first_names(hosts, hosts_named_max) +
+                  " has no task network (see `cluster agents --features`): only declared ports are "
+                  "sure to work "
+                  "there, and projects are not isolated");
 }
 
 void describe_allow_from(const ReachFacts& facts, std::vector<std::string>& lines) {

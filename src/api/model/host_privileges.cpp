@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "api/model/failure_hook.hpp"
+#include "api/model/host_ports.hpp"
 #include "api/model/image_pins.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/task/time_zone_mount.hpp"
@@ -133,7 +134,10 @@ void confine_stage(StageSpec& stage, bool asks_for_host_network) {
   NetworkSettings& network = stage.settings.network;
   if (network.mode != NetworkMode::host || asks_for_host_network) return;
   network.mode = NetworkMode::cluster;
-  if (!network.ports.empty() || count_ports(stage.resources) > 0)
+  // Only a job that names ports of the machine, or an app of Marathon, expects clients there.
+  if (count_ports(stage.resources) > 0 ||
+      std::ranges::any_of(network.ports, &PortMapping::host_port) ||
+      is_app_with_host_ports(stage.command, stage.settings))
     move_to_bridge(network, stage.resources);
 }
 

@@ -6,6 +6,7 @@
 #include "base/reasons/reasons.hpp"
 #include "base/task/extra_ports.hpp"
 #include "base/task/task_ports.hpp"
+#include "cluster/text.hpp"
 #include "master/jobs/gangs.hpp"
 #include "master/jobs/published_ports.hpp"
 #include "master/jobs/round.hpp"
@@ -52,9 +53,12 @@ Resources JobCore::resources_with_ports(const StageKey& stage, const AgentRecord
   if (is_batch_gang(record, stage.second)) need = with_gang_port(spec, need, free);
   // Tasks behind one router need no mappings for each other, but published ports do.
   if (!maps_ports || record.spec.kind != JobKind::service) return need;
-  need = with_spare_ports(spec.settings, spec.resources, free,
-                          has_address ? count_ports(agent.total) / 10 : 0);
-  if (port_quota_of(stage, round.market, agent.id).can_spare(count_ports(need))) return need;
+  // Without a router, nothing would keep other machines from the ports of EXPOSE.
+  if (has_address || !record.has_safe_defaults || is_loopback(agent.endpoint)) {
+    need = with_spare_ports(spec.settings, spec.resources, free,
+                            has_address ? count_ports(agent.total) / 10 : 0);
+    if (port_quota_of(stage, round.market, agent.id).can_spare(count_ports(need))) return need;
+  }
   return with_spare_ports(spec.settings, spec.resources, free, count_ports(free));
 }
 

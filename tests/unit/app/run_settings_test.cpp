@@ -40,7 +40,7 @@ TEST_CASE("a task gets a network of its own if it maps ports of its own", "[app]
     return settings_of(options).value().network.mode;
   };
   const cluster::app::SettingOption port{"--port", "network.ports", "http=80", true};
-  CHECK(mode_with({port}) == NetworkMode::bridge);
+  CHECK(mode_with({port}) == NetworkMode::cluster);
   CHECK(mode_with({port, {"--network", "network.mode", "host"}}) == NetworkMode::host);
   CHECK(mode_with({{"--set", "", "network.ports=[{ name = 'http' }]"}}) == NetworkMode::host);
   CHECK(mode_with({}) == NetworkMode::host);

@@ -50,7 +50,8 @@ TEST_CASE("a project's task has the machine's network only if it asks for it", "
   CHECK(mode_of("network.ports = ['http=80']", "shop") == NetworkMode::cluster);
   CHECK(mode_of("network.mode = 'host'", "shop") == NetworkMode::host);
   CHECK(mode_of("", "default") == NetworkMode::host);
-  CHECK(mode_of("network.ports = ['http=80']", "") == NetworkMode::bridge);
+  CHECK(mode_of("network.ports = ['http=80']", "") == NetworkMode::cluster);
+  CHECK(mode_of("network.ports = [{ port = 80, host_port = 31080 }]", "") == NetworkMode::bridge);
 }
 
 TEST_CASE("a framework's task cannot claim a project or its data", "[projects]") {

@@ -423,7 +423,8 @@ TEST_CASE("mapped ports choose a task's network like the options of `cluster run
         .stages.front()
         .settings.network.mode;
   };
-  CHECK(mode_in("ports = [80]") == NetworkMode::bridge);
+  CHECK(mode_in("ports = [80]") == NetworkMode::cluster);
+  CHECK(mode_in("ports = [{ port = 80, host_port = 31080 }]") == NetworkMode::bridge);
   CHECK(mode_in("ports = [80]\nmode = 'host'") == NetworkMode::host);
   CHECK(mode_in("ports = [{ name = 'http' }]") == NetworkMode::host);
 }

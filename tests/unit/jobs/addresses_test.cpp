@@ -1,5 +1,7 @@
 // Tests the subnets of agents and the addresses of tasks.
+#include "base/task/check_label.hpp"
 #include "base/task/extra_ports.hpp"
+#include "base/task/task_ports.hpp"
 #include "master/state/digest.hpp"
 #include "tests/unit/jobs/world.hpp"
 
@@ -171,6 +173,37 @@ TEST_CASE("a dynamic port avoids the ports that jobs publish", "[jobs][addresses
   const Resources given = world.run("other", other).at(0).resources;
 
   CHECK(given.contains(amount("ports:[31001-31001]")));
+}
+
+TEST_CASE("ports of EXPOSE are not mapped where nothing keeps other machines from them",
+          "[jobs][addresses]") {
+  const std::uint32_t format = GENERATE(12u, 13u);
+  const std::string host = GENERATE("127.0.0.1", "10.0.0.7");
+  AddressWorld world(format);
+  AgentRecord agent{.id = AgentId("a"), .hostname = "a", .total = amount(AddressWorld::machine)};
+  agent.endpoint = {host, 7002};
+  world.apply(RegisterAgent{agent});
+  std::vector<std::string> features = all_needs();
+  std::erase(features, need_of_task_address);
+  world.set_free("a", agent.total, features);
+  StageSpec stage = AddressWorld::stage(1);
+  stage.settings.image = "redis";
+
+  world.submit(job_of("cache", JobKind::service, {stage}));
+  world.place();
+
+  const bool is_closed = format == 13 && host != "127.0.0.1";
+  CHECK(count_ports(world.placed().at(0).resources) == (is_closed ? 0 : 8));
+}
+
+TEST_CASE("only jobs of the current format check the address of their clients",
+          "[jobs][addresses]") {
+  const std::uint32_t format = GENERATE(12u, 13u);
+  AddressWorld world(format);
+  world.join("a");
+  StageSpec stage = AddressWorld::stage(1);
+  stage.settings.checks = {{.kind = CheckKind::tcp, .port = 80}};
+  CHECK(world.run("j", stage).at(0).labels.contains(check_host_label) == (format == 13));
 }
 
 TEST_CASE("extra ports leave out declared and malformed ones", "[jobs][addresses]") {

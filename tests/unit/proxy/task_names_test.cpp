@@ -82,7 +82,34 @@ TEST_CASE("an alias that ends in a segment is a short name within that segment",
   CHECK(names.ask("db") == "forwarded");
 }
 
-TEST_CASE("only a task's own project can shadow an external domain", "[proxy][names]") {
+TEST_CASE("a service of another project precedes an external domain for those it allows",
+          "[proxy][names]") {
+  std::vector rows{task_row("blog~db", 2), task_row("blog~vault", 3),  task_row("dev~db", 4),
+                   task_row("dev~api", 5), task_row("com~example", 6), task_row("db", 7)};
+  rows[1].allow_from = {"blog~web"};
+  rows[3].allow_from = {"shop~web"};
+  TaskNames names(rows);
+  const auto allow = [&](const std::string& project, std::vector<std::string> clients) {
+    names.routes.update(
+        {.is_change = true, .network = {{.project = project, .allow_from = std::move(clients)}}});
+  };
+  allow("blog", {"other", "shop"});
+  allow("default", {"*"});
+  allow("com", {"*"});
+
+  CHECK(names.ask("db.blog") == names.address("blog~db"));
+  CHECK(names.ask("db.blog", dns::RecordType::aaaa).empty());
+  CHECK(names.ask("db.default") == names.address("db"));
+  CHECK(names.ask("api.dev") == names.address("dev~api"));
+  for (const char* name : {"www.blog", "vault.blog", "db.dev", "example.com"})
+    CHECK(names.ask(name) == "forwarded");
+
+  allow("blog", {});
+  CHECK(names.ask("db.blog") == "forwarded");
+}
+
+TEST_CASE("a project that has not allowed a task shadows no external domain for it",
+          "[proxy][names]") {
   wire::InstanceRow mock = task_row("shop~mock", 2);
   mock.aliases = {{.name = "api.example.org"}};
   TaskNames names({mock, task_row("org~example", 3), task_row("example.org", 4)});

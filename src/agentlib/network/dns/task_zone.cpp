@@ -16,6 +16,11 @@ namespace {
 constexpr std::uint32_t task_ttl = 1;
 constexpr std::string_view cluster_domains[] = {".svc.cluster.local", ".cluster.local", ".svc",
                                                 ".cluster"};
+// Whoever creates a project with such a name must not get other projects' connections to the
+// registries, clouds and machines that have their names there.
+constexpr std::string_view external_endings[] = {"arpa",      "cluster", "co",       "com", "edu",
+                                                 "gov",       "int",     "internal", "io",  "local",
+                                                 "localhost", "mil",     "net",      "org", "svc"};
 
 std::string_view take_until(std::string_view& text, char separator) {
   const std::string_view part = text.substr(0, text.find(separator));
@@ -72,6 +77,20 @@ std::optional<std::string> find_in_segments(std::string_view name, const TaskSco
   return {};
 }
 
+// True if "NAME.PROJECT" means the service for a task of the project `client`, even if an external
+// domain has that name too.
+bool is_before_external(std::string_view project, std::string_view name, std::string_view client,
+                        std::string_view table) {
+  if (std::ranges::count(external_endings, project) > 0) return false;
+  auto clients = find_line(table, name_clients_key_prefix + qualified_name(project, name));
+  if (!clients) clients = find_line(table, project_clients_key_prefix + std::string(project));
+  while (clients && !clients->empty()) {
+    const std::string_view allowed = take_until(*clients, ' ');
+    if (allowed == client || allowed == "*") return true;
+  }
+  return false;
+}
+
 std::optional<std::string> find_name(std::string_view name, std::string_view domain,
                                      const TaskScope& scope, std::string_view table) {
   if (name.empty() || name.find(project_separator) != name.npos) return {};
@@ -94,8 +113,8 @@ std::optional<std::string> find_name(std::string_view name, std::string_view dom
   if (domain.empty() || is_searched || name.find('.') == name.npos) {
     if (auto found = find_in_segments(short_name, scope, table)) return found;
   }
-  // Neither the default project, which all roles share, nor the name of another project may shadow
-  // an external domain. Nor may the default project's "db.shop" answer for "db.shop.svc".
+  // The default project, which all roles share, may not shadow an external domain. Nor may its
+  // "db.shop" answer for "db.shop.svc".
   const std::size_t dot = name.rfind('.');
   if (domain == ".cluster" || dot == name.npos || !scope.project.empty() ||
       !short_name_of_instance(name).empty()) {
@@ -103,7 +122,10 @@ std::optional<std::string> find_name(std::string_view name, std::string_view dom
   }
   if (dot == name.npos) return {};
   const std::string_view project = name.substr(dot + 1);
-  return !domain.empty() || project == own ? find(project, name.substr(0, dot)) : std::nullopt;
+  const std::string_view plain = name.substr(0, dot);
+  const bool is_meant =
+      !domain.empty() || project == own || is_before_external(project, plain, own, table);
+  return is_meant ? find(project, plain) : std::nullopt;
 }
 
 // Services may have names that DNS cannot carry.

@@ -15,6 +15,11 @@
 //
 //   ~~shop~db 10.112.7.2 10.112.7.3
 //
+// A line has the projects that may connect to a project, or to a name with `allow_from`:
+//
+//   ~~~shop blog default
+//   ~~~~shop~vault blog
+//
 // The supervisor uses this too, so it depends on no library.
 #pragma once
 
@@ -29,6 +34,8 @@
 namespace cluster::dns {
 
 inline constexpr const char* instances_key_prefix = "~~";
+inline constexpr const char* project_clients_key_prefix = "~~~";
+inline constexpr const char* name_clients_key_prefix = "~~~~";
 
 struct TaskScope {
   std::string project{};  // Empty: the default project.

@@ -31,6 +31,8 @@ std::string record_table(const RouteTable& routes, const AddressBook& book) {
     }
     for (const auto& [label, address] : records.instances)
       derived[dns::instances_key_prefix + key] += " " + address;
+    for (const std::string& client : records.client_projects)
+      derived[dns::name_clients_key_prefix + key] += " " + client;
     std::set<std::uint16_t> listed;
     for (const auto& [labels, port] : records.ports) {
       std::string places;
@@ -49,6 +51,10 @@ std::string record_table(const RouteTable& routes, const AddressBook& book) {
   lines.merge(derived);
   for (const auto& [task, words] : routes.dns_scopes())
     lines[project_separator + task] = " " + words;
+  for (const auto& [project, clients] : routes.project_clients()) {
+    for (const std::string& client : clients)
+      lines[dns::project_clients_key_prefix + project] += " " + client;
+  }
   for (const std::uint32_t subnet : routes.task_subnets()) {
     std::string zone;
     for (const int shift : {8, 16, 24}) zone += std::to_string(subnet >> shift & 0xff) + ".";

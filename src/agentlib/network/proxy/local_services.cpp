@@ -42,6 +42,7 @@ LocalServices::LocalServices(const LocalServicesOptions& options, Logger logger)
       wanted_(options.addresses),
       logger_(logger.with_part("services")),
       is_root_(::geteuid() == 0),
+      respects_firewall_(options.respects_firewall),
       guard_(directory_),
       traffic_(directory_),
       routes_({.direct_of = [this](const auto& row,
@@ -306,7 +307,12 @@ void LocalServices::restore_saved_table() {
 }
 
 void LocalServices::publish() {
-  if (published_.apply(*cluster_, routes_.published())) flows_.on_routes_changed();
+  std::vector<PublishedRoute> routes = routes_.published();
+  for (PublishedRoute& route : routes) {
+    route.is_behind_firewall =
+        is_root_ && !respects_firewall_ && route.obeys_firewalls && firewall_.has_firewall();
+  }
+  if (published_.apply(*cluster_, std::move(routes))) flows_.on_routes_changed();
 }
 
 bool LocalServices::apply_routes(const std::set<std::string>& changed) {

@@ -24,6 +24,7 @@
 #include "agentlib/network/proxy/haproxy.hpp"
 #include "agentlib/network/proxy/haproxy_plan.hpp"
 #include "agentlib/network/proxy/kernel_plan.hpp"
+#include "agentlib/network/proxy/network/forward_policy.hpp"
 #include "agentlib/network/proxy/published/published_ports.hpp"
 #include "agentlib/network/proxy/rootless/rootless_network.hpp"
 #include "agentlib/network/proxy/routes.hpp"
@@ -42,7 +43,8 @@ struct LocalServicesOptions {
   std::string zone{};
   RootlessNetworkOptions rootless{};  // Not used by root.
   std::vector<PublishedPort>
-      ingress_ports{};  // The node's ingress needs these, so no service gets them.
+      ingress_ports{};             // The node's ingress needs these, so no service gets them.
+  bool respects_firewall = false;  // See `TaskNetworkOptions`.
 };
 
 class LocalServices {
@@ -88,12 +90,14 @@ class LocalServices {
   const std::optional<AddressBlock> wanted_;
   const Logger logger_;
   const bool is_root_;
+  const bool respects_firewall_;
   std::map<std::string, bool> is_here_;  // Addresses of machines.
   ClientGuard guard_;
   TrafficMeter traffic_;
   RouteTable routes_;
   std::optional<ServicePlan> services_;
   PublishedPorts published_;
+  FirewallWatch firewall_;
   FlowKeeper flows_;
   std::optional<std::string> cluster_;  // None: no list has arrived yet.
   bool has_remote_instances_ = false;

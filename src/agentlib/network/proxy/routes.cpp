@@ -149,7 +149,12 @@ std::set<std::string> RouteTable::update(const wire::InstanceRows& instances) {
     groups.insert(wire::group_of(row));
     add(row, touched);
   }
-  for (const wire::NetworkRow& row : instances.network) add_subnet(row.network);
+  if (!instances.is_change && !std::exchange(project_clients_, {}).empty()) ++records_version_;
+  for (const wire::NetworkRow& row : instances.network) {
+    add_subnet(row.network);
+    if (!row.project.empty() && store_routes(project_clients_, row.project, row.allow_from))
+      ++records_version_;
+  }
   for (const std::string& group : groups) make_published(group);
   std::erase_if(touched, [this](const std::string& name) { return !make(name); });
   return touched;
@@ -293,6 +298,10 @@ void RouteTable::make_records(const std::string& name, const std::vector<const M
         parse_ipv4(row.address) && (is_instance || row.is_ready || row.routes_unready)) {
       records.instances[is_instance ? "" : lower_case(instance_label(row))] = row.address;
     }
+    for (const std::string& client : row.allow_from) {
+      const std::string_view project = project_of_name(client);
+      records.client_projects.emplace(project.empty() ? default_project : project);
+    }
     for (const wire::InstancePort& port : client_ports(row, member->alias)) {
       const std::string labels = lower_case("_" + port.name + "._" + port.protocol);
       const std::uint16_t number = records.is_headless ? port.port : port.service_port;
@@ -322,7 +331,10 @@ void RouteTable::make_published(const std::string& group) {
         return ports_overlap(route.port, port) && route.service == row->service;
       };
       if (std::ranges::none_of(routes, is_same)) {
-        routes.push_back({.service = row->service, .job = row->job, .port = port});
+        routes.push_back({.service = row->service,
+                          .job = row->job,
+                          .port = port,
+                          .obeys_firewalls = row->obeys_firewalls});
         candidates.emplace_back();
       }
       for (std::size_t i = 0; i < routes.size(); ++i) {

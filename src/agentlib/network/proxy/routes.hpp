@@ -43,6 +43,9 @@ struct PublishedRoute {
   PublishedPort port{};
   std::vector<Target> targets{};  // Sorted.
   bool is_direct = false;         // All targets are on the task network.
+  bool obeys_firewalls = false;   // See `InstanceRow`.
+  // Other machines must pass the firewall's input chain, and so the proxy.
+  bool is_behind_firewall = false;
   friend bool operator==(const PublishedRoute&, const PublishedRoute&) = default;
 };
 
@@ -53,6 +56,7 @@ struct NameRecords {
   // instance has no label.
   std::map<std::string, std::string> instances{};
   std::set<std::pair<std::string, std::uint16_t>> ports{};  // "_http._tcp", or empty.
+  std::set<std::string> client_projects{};                  // Those of the names in `allow_from`.
   friend bool operator==(const NameRecords&, const NameRecords&) = default;
 };
 
@@ -94,6 +98,10 @@ class RouteTable {
   // The first addresses of all /24 networks in which tasks may have addresses of their own.
   const std::set<std::uint32_t>& task_subnets() const { return task_subnets_; }
   const std::map<std::string, std::string>& dns_scopes() const { return dns_scopes_; }  // By task.
+  // The projects that may connect to each project, or "*".
+  const std::map<std::string, std::vector<std::string>>& project_clients() const {
+    return project_clients_;
+  }
   std::uint64_t records_version() const { return records_version_; }  // Grows when those change.
 
  private:
@@ -128,6 +136,7 @@ class RouteTable {
   std::map<std::string, NameRecords> records_;
   std::set<std::uint32_t> task_subnets_;
   std::map<std::string, std::string> dns_scopes_;
+  std::map<std::string, std::vector<std::string>> project_clients_;
   std::uint64_t records_version_ = 0;
 };
 

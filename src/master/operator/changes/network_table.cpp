@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/host_ports.hpp"
 #include "api/model/job_network.hpp"
 #include "base/bytes/row_hash.hpp"
 #include "cluster/project_names.hpp"
@@ -42,6 +43,14 @@ wire::NetworkTask network_task_of(const ClusterState& state, const JobRecord& jo
   // The name of a job in the default project is free text, and may look qualified.
   if (project_of_name(row.name) != row.project) row.name = job.spec.id.value();
   if (row.project.empty() && settings.role != "*") row.role = settings.role;
+  row.has_private_ports =
+      job.has_safe_defaults && !is_app_with_host_ports(job.spec.stages[stage].command, settings);
+  for (const PortMapping& port : settings.network.ports) {
+    if (!row.has_private_ports || port.host_port == 0) continue;
+    row.host_ports.push_back({.port = port.host_port,
+                              .target = port.port != 0 ? port.port : port.host_port,
+                              .protocol = port.protocol});
+  }
   if (row.allow_from.empty()) return row;
   for (const PublishedPort& port : settings.network.publish) {
     (port.protocol == "udp" ? row.published_udp : row.published_tcp).push_back(port.target);

@@ -59,6 +59,7 @@ void add_details(wire::InstanceRow& row, const ClusterState& state, const JobRec
   if (job.spec.service.empty() || row.service == job.spec.service) {
     row.aliases = network.aliases;
     row.publish = published_ports_of(row.service, network);
+    row.obeys_firewalls = job.has_safe_defaults && !row.publish.empty();
   }
   row.is_near = network.near;
   if (!network.near || agent == nullptr) return;

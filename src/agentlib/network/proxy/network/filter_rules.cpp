@@ -137,7 +137,14 @@ constexpr const char* host_port_chains = R"(
 // table outlasts its agent, and must then not judge the tasks of others.
 constexpr const char* router_rules = R"(
 insert rule {table} forward ip saddr != {own} ip daddr != {own} accept
-insert rule {table} to-task iifname "{uplink}*" accept
+add set {table} private {{ type ipv4_addr; }}
+add set {table} insiders {{ type ipv4_addr; }}
+add chain {table} to-mapped-port
+add rule {table} to-mapped-port ip daddr != @private accept
+add rule {table} to-mapped-port ip saddr @insiders accept
+add rule {table} to-mapped-port ip daddr . meta l4proto . th dport @open-to-outside accept
+add rule {table} to-mapped-port goto refuse
+insert rule {table} to-task iifname "{uplink}*" goto to-mapped-port
 add rule {table} from-task ip daddr 127.0.0.0/16 goto refuse
 add rule {table} from-task ip daddr 127.64.0.0/10 meta mark != {mark} goto refuse
 insert rule {table} postrouting oifname "{uplink}*" accept
@@ -249,6 +256,7 @@ std::string FilterRules::update(const NetworkView& view, const wire::NetworkRow&
     next.frame += host_port_chains;
     add_host_ports(host, next);
   }
+  if (is_local_network(own.network)) add_mapped_ports(view, own, host, next);
   std::string commands;
   if (next.frame != table_.frame) {
     forget();
@@ -321,6 +329,25 @@ void FilterRules::add_host_ports(const HostRoutes& host, Table& next) {
         fmt::format("{} . {}", ipv4_text(route.target.address), route.target.port);
     if (route.admits_outside) next.sets["open-to-outside"].try_emplace(key_of(route.target));
     if (route.admits_bridge) next.sets["open-to-bridge"].try_emplace(key_of(route.target));
+  }
+}
+
+void FilterRules::add_mapped_ports(const NetworkView& view, const wire::NetworkRow& own,
+                                   const HostRoutes& host, Table& next) {
+  Elements& insiders = next.sets["insiders"];
+  insiders.try_emplace("10.0.2.2");  // slirp4netns gives this address to clients on loopback.
+  for (const std::uint32_t address : host.own_addresses) insiders.try_emplace(ipv4_text(address));
+  for (const auto& [key, row] : view.rows()) {
+    if (parse_ipv4(row.machine)) insiders.try_emplace(row.machine);
+  }
+  for (const wire::NetworkTask& task : own.tasks) {
+    if (!task.has_private_ports) continue;
+    const std::string address = ipv4_text(task.address);
+    next.sets["private"].try_emplace(address);
+    for (const wire::HostPort& port : task.host_ports) {
+      next.sets["open-to-outside"].try_emplace(fmt::format(
+          "{} . {} . {}", address, port.protocol == "udp" ? "udp" : "tcp", port.target));
+    }
   }
 }
 

@@ -45,6 +45,9 @@ class FilterRules {
   };
   void add_server(const NetworkView&, const wire::NetworkTask&, Table&);
   static void add_host_ports(const HostRoutes&, Table&);
+  // Behind a rootless router: says who may use the mapped ports of the agent's tasks.
+  static void add_mapped_ports(const NetworkView&, const wire::NetworkRow& own, const HostRoutes&,
+                               Table&);
   std::string changes_to(const Table& next, const std::string& table) const;
 
   Table table_;

@@ -1,11 +1,14 @@
 #include "agentlib/network/proxy/network/forward_policy.hpp"
 
+#include <algorithm>
 #include <sstream>
+#include <utility>
 #include <vector>
 
 #include "agentlib/container/network_plugins.hpp"
 #include "agentlib/network/proxy/network/filter_rules.hpp"
 #include "agentlib/network/proxy/network/machine_links.hpp"
+#include "agentlib/network/proxy/packet_filter.hpp"
 
 namespace cluster::proxy {
 namespace {
@@ -65,11 +68,17 @@ std::string set_iptables_exceptions(const SubnetAddress& subnet,
   return run_network_tool("iptables-restore", {"--noflush", "--wait=5"}, rules + "COMMIT\n");
 }
 
-// Returns "inet filter forward" for each forward chain that sees IPv4 and is not iptables' own.
-std::vector<std::string> forward_chains(bool only_dropping) {
+struct FilterChain {
+  std::string name;  // "inet filter forward"
+  bool is_input = false;
+  bool drops = false;
+};
+
+// Returns the input and forward chains that see IPv4, except those of agents.
+std::vector<FilterChain> filter_chains() {
   std::string listing;
   run_network_tool("nft", {"list", "chains"}, {}, &listing);
-  std::vector<std::string> chains;
+  std::vector<FilterChain> chains;
   std::istringstream lines(listing);
   std::string table;
   std::string chain;
@@ -80,20 +89,43 @@ std::vector<std::string> forward_chains(bool only_dropping) {
     std::istringstream(line) >> kind >> first >> second;
     if (kind == "table") table = first + " " + second;
     if (kind == "chain") chain = table + " " + first;
-    if (kind == "type" && mentions(line, " hook forward ") && chain != "ip filter FORWARD" &&
-        (table.starts_with("ip ") || table.starts_with("inet ")) &&
-        (!only_dropping || mentions(line, "policy drop"))) {
-      chains.push_back(chain);
+    const bool is_input = mentions(line, " hook input ");
+    if (kind == "type" && first == "filter" && (is_input || mentions(line, " hook forward ")) &&
+        (table.starts_with("ip ") || table.starts_with("inet ")) && !mentions(table, " cluster-")) {
+      chains.push_back(
+          {.name = chain, .is_input = is_input, .drops = mentions(line, "policy drop")});
     }
   }
   return chains;
+}
+
+bool has_rules(const FilterChain& chain) {
+  std::string listing;
+  run_network_tool("nft", {"--handle", "list chain " + chain.name}, {}, &listing);
+  std::istringstream lines(listing);
+  for (std::string line; std::getline(lines, line);) {
+    if (mentions(line, " # handle ") && !mentions(line, "{ # handle ")) return true;
+  }
+  return false;
+}
+
+bool find_firewall() {
+  std::string listing;
+  run_network_tool("iptables", {"--wait", "5", "-S"}, {}, &listing);
+  for (const char* sign : {"-P INPUT DROP", "-P FORWARD DROP", "-A INPUT "}) {
+    if (mentions(listing, sign)) return true;
+  }
+  return std::ranges::any_of(filter_chains(), [](const FilterChain& chain) {
+    return chain.drops || (chain.is_input && has_rules(chain));
+  });
 }
 
 std::string set_nft_exceptions(const SubnetAddress& subnet,
                                const std::vector<ForwardMatch>& matches) {
   const std::string mark = "comment \"" + network_table_name(subnet.address) + "\"";
   std::string commands;
-  for (const std::string& chain : forward_chains(!matches.empty())) {
+  for (const auto& [chain, is_input, drops] : filter_chains()) {
+    if (is_input || chain == "ip filter FORWARD" || (!drops && !matches.empty())) continue;
     std::string listing;
     if (!run_network_tool("nft", {"--handle", "list chain " + chain}, {}, &listing).empty() ||
         count_mentions(listing, mark) == matches.size()) {
@@ -125,6 +157,15 @@ std::string add_forward_exceptions(const AgentNetwork& network, bool respects_fi
 void remove_forward_exceptions(const SubnetAddress& subnet) {
   set_iptables_exceptions(subnet, {});
   set_nft_exceptions(subnet, {});
+}
+
+bool FirewallWatch::has_firewall() {
+  const auto now = std::chrono::steady_clock::now();
+  if (now < read_at_ + std::chrono::seconds(1)) return has_firewall_;
+  const std::uint32_t version = packet_rules_version();
+  if (version != 0 && std::exchange(rules_version_, version) == version) return has_firewall_;
+  read_at_ = now;
+  return has_firewall_ = find_firewall();
 }
 
 }  // namespace cluster::proxy

@@ -4,6 +4,7 @@
 #include <cstddef>
 
 #include "agentlib/network/proxy/network/filter_rules.hpp"
+#include "agentlib/network/task_link.hpp"
 #include "base/task/task_ports.hpp"
 
 namespace cluster::proxy {
@@ -15,8 +16,11 @@ std::string published_port_rules(const std::string& table,
     const PublishedPort& port = route.port;
     // A rule for a loopback address would open the port to neighbours that route 127.0.0.1 here.
     if (!route.is_direct || route.targets.empty() || port.address.starts_with("127.")) continue;
-    rules += "    " + (port.address.empty() ? "" : "ip daddr " + port.address + " ") +
-             port.protocol + " dport " + std::to_string(port.port) + " ct label set " +
+    rules += "    ";
+    if (route.is_behind_firewall)
+      rules += "iifname \"" + std::string(agentlib::task_device_prefix) + "*\" ";
+    rules += (port.address.empty() ? "" : "ip daddr " + port.address + " ") + port.protocol +
+             " dport " + std::to_string(port.port) + " ct label set " +
              std::to_string(published_label) + " dnat ip to numgen random mod " +
              std::to_string(route.targets.size()) + " map {";
     for (std::size_t i = 0; i < route.targets.size(); ++i) {

@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "agentlib/network/network_setup.hpp"
+#include "agentlib/network/proxy/ipv4.hpp"
+#include "agentlib/network/proxy/network/machine_links.hpp"
 #include "agentlib/network/proxy/packet_filter.hpp"
 #include "agentlib/network/task_link.hpp"
 #include "base/files/whole_file.hpp"
@@ -60,7 +62,11 @@ Result<void> RootlessNetwork::configure_filter(const wire::NetworkRow& own,
     if (!opened) return std::move(opened).error();
     router_ = *std::move(opened);
   }
-  const std::string commands = filter_.update(view_, own, peers);
+  HostRoutes host;
+  for (const auto& [text, mtu] : read_machine_addresses()) {
+    if (const auto address = parse_ipv4(text)) host.own_addresses.insert(*address);
+  }
+  const std::string commands = filter_.update(view_, own, peers, host);
   if (commands.empty()) return {};
   auto done = change_packet_rules(directory_, commands, router_->wrapper);
   if (!done) filter_.forget();

@@ -20,7 +20,13 @@ RouterRoutes::RouterRoutes() : table_({.direct_of = place_behind_router, .is_vou
 
 std::set<std::string> RouterRoutes::update(const wire::InstanceRows& instances,
                                            std::set<std::string> agents) {
-  if (!instances.is_change) groups_.clear();
+  if (!instances.is_change) {
+    groups_.clear();
+    projects_.clear();
+  }
+  for (const wire::NetworkRow& row : instances.network) {
+    if (!row.project.empty()) projects_[row.project] = row;
+  }
   for (const std::string& group : instances.changed) {
     groups_.erase(group);
     unconnected_.erase(group);
@@ -33,9 +39,13 @@ std::set<std::string> RouterRoutes::update(const wire::InstanceRows& instances,
   if (agents_.empty()) return {};
   if (seen.is_change) {
     seen.changed = instances.changed;
+    for (const wire::NetworkRow& row : instances.network) {
+      if (!row.project.empty()) seen.network.push_back(row);
+    }
     for (const wire::InstanceRow& row : instances.rows) seen.rows.push_back(as_seen(row));
   } else {
     unconnected_.clear();
+    for (const auto& [name, row] : projects_) seen.network.push_back(row);
     for (const auto& [group, rows] : groups_) {
       for (const wire::InstanceRow& row : rows) seen.rows.push_back(as_seen(row));
     }

@@ -25,6 +25,7 @@ class RouterRoutes {
  private:
   wire::InstanceRow as_seen(wire::InstanceRow);
 
+  std::map<std::string, wire::NetworkRow> projects_;
   std::set<std::string> agents_;
   std::map<std::string, std::vector<wire::InstanceRow>> groups_;  // As the masters have sent them.
   std::set<std::string> unconnected_;                             // Groups.

@@ -93,7 +93,7 @@ void add_agent_network(SettingTable& table, SettingValues& values) {
            "bridge")
       .range(0, 65000);
   table.add("respect-firewall", &values.agent.network.respects_firewall,
-            "Do not open published ports in a firewall whose forward policy is drop");
+            "Let the firewall's forward chain, not its input chain, decide about published ports");
   table
       .add("bridge-range", &values.agent.network.bridge_range,
            "The addresses of tasks with the network mode bridge")
