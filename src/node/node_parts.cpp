@@ -505,10 +505,20 @@ void Node::Impl::look_after_waits() {
   if (waits.empty()) return;
   const NodeStatus now = look();
   const bool is_over = now.state == NodeState::failed || now.state == NodeState::closed;
+  const bool serves = now.state == NodeState::serving;
+  const bool lacks_agent = serves && now.agent && !now.agent->is_registered;
+  // An agent that the masters refuse must not keep its member from serving.
+  agent_awaited_until = lacks_agent ? std::min<Time>(agent_awaited_until,
+                                                     outer.now() + options.agent->register_timeout)
+                                    : time_never;
   std::vector<Wait> still;
   for (Wait& one : std::exchange(waits, {})) {
-    if (now.state == NodeState::serving) {
+    if (serves && (!lacks_agent || agent_awaited_until <= outer.now())) {
       one.promise.complete(now);
+    } else if (serves && one.deadline <= outer.now()) {
+      one.promise.complete(
+          Error{Errc::timed_out,
+                "the node serves, but its agent is not registered: " + now.agent->problem});
     } else if (is_over || one.deadline <= outer.now()) {
       Errc code = is_over ? Errc::closed : Errc::timed_out;
       one.promise.complete(Error{code, "the node is " + std::string(to_string(now.state)) + ": " +

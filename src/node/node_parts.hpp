@@ -96,6 +96,7 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
     Time deadline;
   };
   std::vector<Wait> waits;
+  Time agent_awaited_until = time_never;  // Is set while the member serves without its agent.
   std::unique_ptr<runtime::Alarm> alarm;
 };
 

@@ -408,6 +408,23 @@ TEST_CASE("the only voter leaves where a learner can take its vote", "[node][for
   CHECK(copies.nodes[1]->status().others.empty());
 }
 
+TEST_CASE("a node serves with its own agent, or without one that cannot register", "[node]") {
+  const bool is_stranded = GENERATE(false, false, false, true);
+  Copies copies(1);
+  NodeOptions options = copies.options(0);
+  options.service_addresses = "none";
+  options.agent.emplace().supervisor = CLUSTER_TEST_SUPERVISOR;
+  if (is_stranded) {
+    options.agent->masters = {{"127.0.0.1", test::free_port()}};
+    options.agent->register_timeout = milliseconds(300);
+  }
+  Node& node = copies.nodes[0].emplace(got(Node::open(copies.runtimes[0], options)));
+
+  const NodeStatus status = got(node.wait_until_serving(node_patience).get());
+
+  CHECK(status.agent.value().is_registered == !is_stranded);
+}
+
 TEST_CASE("a node's socket answers for the whole cluster", "[node][socket]") {
   Copies copies;
   copies.open_all();
