@@ -187,7 +187,10 @@ class Cluster:
         return program(command, "--dir", self.directory, *arguments, **options)
 
     def json(self, command, *arguments):
-        return json.loads(self(command, "--json", *arguments, check=True).stdout)
+        done = self(command, "--json", *arguments, check=command != "volumes")
+        # While an agent is away, `volumes` prints the other agents' volumes and fails.
+        assert done.returncode == (1 if command == "volumes" and "is left out" in done.stderr else 0), done.stderr
+        return json.loads(done.stdout)
 
     def daemons(self):
         """Returns what `up` recorded about each daemon, by name."""

@@ -57,6 +57,19 @@ class AttachedOutputTest(DockerApiTest):
             link.sendall(b"\n")
             self.assertIn(b"is not complete", read_streams(file)[3])
 
+    def test_rotated_output_fails_only_the_readers_that_want_it(self) -> None:
+        path = self.start(self.create(f"{FLOOD}; echo; echo end"))
+        self.assertEqual(self.wait(path), 0)
+        job = "docker-" + os.path.basename(path)[:12]
+        for options in (), ("--since", "1h"), ("-n", "2"):
+            done = subprocess.run([PROGRAM, "logs", "--dir", self.cluster.directory, job, *options],
+                                  capture_output=True, check=False)
+            self.assertEqual((done.returncode, done.stdout[-4:]), (1, b"end\n"), options)
+            self.assertIn(b"is not complete", done.stderr)
+        self.assertEqual(self.cluster("logs", job, "-n", "1", check=True).stdout, "end\n")
+        with self.connect(path + "/attach?logs=1&stdout=1") as (_, file):
+            self.assertEqual(list(read_streams(file)), [1])
+
     def test_input_arrives_without_an_upgrade(self):
         path = self.start(self.create("head -n 1", OpenStdin=True))
         with self.connect(path + ATTACH, upgrades=False) as (link, file):

@@ -84,13 +84,16 @@ class AuditTest(team_cluster.TeamTest):
         with ThreadPoolExecutor(8) as pool:
             list(pool.map(flood, range(8)))
 
-        rows = self.admin.json("audit", "--limit", 100000)
+        rows = self.admin.json("audit")
+        self.assertGreater(len(rows), 9000)
         self.assertLessEqual({row["position"] for row in before if "bob" not in row["who"]},
                              {row["position"] for row in rows})
         evicted = max(row["last_evicted"] or 0 for row in rows)
         for options in ((), ("--limit", 100000), ("--who", "nobody")):
-            self.assertIn(f"the last at {evicted};", self.admin("audit", "--after", after, *options).stderr)
+            self.assertIn(f"the last at {evicted};", self.admin.refused("audit", "--after", after, *options))
             self.assertEqual(self.admin("audit", "--after", evicted, *options).stderr, "")
+        export = self.admin("audit", "--json-lines", "--since", "1h", check=False)
+        self.assertEqual((export.returncode, len(export.stdout.splitlines())), (1, len(rows)))
         page = json.loads(self.admin.http(API + "audit?limit=10000")[1])
         self.assertIn(evicted, [row.get("last_evicted") for row in page["rows"]])
 

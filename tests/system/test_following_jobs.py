@@ -68,6 +68,13 @@ class FollowingJobs(ClusterTest):
         self.assertEqual([one["standard_output"] for one in self.cluster.json("why", job)["failures"]], [["part 2"], ["part 3"]])
         self.assertEqual(self.cluster("logs", "sweep", check=True).stdout, f"[{job}.main.1.1] part 2\n[{job}.main.2.1] part 3\n")
 
+    def test_the_results_of_a_batch_that_has_failed_in_part_are_a_failure(self) -> None:
+        text = 'name = "half"\narray = "1-2"\nkeep_going = true\nshell = "echo ok >$CLUSTER_RESULT; test $CLUSTER_INPUT = 1"'
+        self.cluster("submit", "--wait", "-", input=text)
+        done = self.cluster("result", "half", "--json")
+        self.assertEqual((done.returncode, [row["input"] for row in json.loads(done.stdout)]), (1, ["1"]))
+        self.assertIn("1 of 2 tasks succeeded", done.stderr)
+
     def test_a_time_limit_shows_the_task_that_it_interrupts(self):
         jobs = [self.detach("hung", "echo stuck; exec sleep 600", "--cpus", "0.1", "--set", f"{limit}=5s")
                 for limit in ("job_time_max", "stage_time_max")]
@@ -157,14 +164,17 @@ class LongQueues(ClusterTest):
         self.assertEqual(self.cluster("tasks", check=True).stderr, "")
         self.assertIsNone(self.warning())
         self.submit("large", "instances = 10000")
-        done = self.cluster("tasks", "--json", check=True)
-        self.assertEqual(len(json.loads(done.stdout)), 10000)
+        done = self.cluster("tasks", "--json")
+        self.assertEqual((done.returncode, len(json.loads(done.stdout))), (1, 10000))
+        for query, omitted in (("", 3), ("&state=running", 0), ("&job=" + small, 0)):
+            with urllib.request.urlopen(f"http://{address_of(self.cluster)}/cluster/v1/tasks?limit=1{query}") as page:
+                self.assertEqual(json.load(page)["omitted"], omitted, query)
         self.assertIn("only 10000 of 10003 waiting tasks are listed", done.stderr)
         self.assertIn("only 10000 of 10003 waiting tasks", self.warning("&state=waiting"))
         self.assertEqual(self.cluster("tasks", "small", check=True).stderr, "")
         self.assertIsNone(self.warning("&job=" + small))
         array = self.submit("array", 'array = "1-1000000"')
-        self.assertIn(" of 1000000 waiting tasks", self.cluster("tasks", "array", check=True).stderr)
+        self.assertIn(" of 1000000 waiting tasks", self.cluster("tasks", "array").stderr)
         self.assertIn(" of 1000000 waiting tasks", self.warning("&job=" + array))
 
         # The demand includes jobs without any listed task, but not their later stages.

@@ -1,4 +1,5 @@
 """Outputs and the logs of failures leave with a drain or a pool's machine, on a cluster with TLS and permissions."""
+import json
 import os
 import unittest
 import urllib.request
@@ -67,7 +68,11 @@ class JobFileMoves(unittest.TestCase):
         self.assertIn(f"{files} would be lost", self.ok("plan", "--drain", first))
         self.assertIn(job, self.get(f"agents/{first}/drain-status", self.ann))
         self.assertNotIn(job, self.get(f"agents/{first}/drain-status", self.bob))
-        self.assertIn(f"{files} would be lost", self.cluster("agents", "drain", "--wait=30s", first, check=True).stderr)
+        for options, code in (((), 1), (("--keep-volumes",), 0)):
+            done = self.cluster("agents", "drain", "--wait", first, *options)
+            self.assertEqual(done.returncode, code, done.stderr)
+            self.assertIn(f"{files} would be lost", done.stderr)
+        self.assertIs(json.loads(self.get(f"agents/{first}/drain-status", self.ann))["is_complete"], False)
         self.assertIn(f"{files} are lost: no other agent", " ".join(self.cluster("doctor").stdout.split()))
         self.assertNotEqual(self.cluster("agents", "drain", "--move-volumes", "--wait=300ms", first).returncode, 0)
 

@@ -37,8 +37,9 @@ class LogRetentionTest(ClusterTest):
         self.restart_agent()
 
         def is_accounted_for() -> bool:
-            found = self.cluster("logs", "frames", "--since", "1h", "--grep", "frame", check=True)
+            found = self.cluster("logs", "frames", "--since", "1h", "--grep", "frame")
             removed = re.search(r"the logs of (\d+) tasks of frames-\w+ were removed", found.stderr)
+            self.assertEqual(found.returncode, 0 if removed is None else 1, found.stderr)
             lines = len(found.stdout.splitlines())
             return removed is not None and 2 < lines <= 18 and lines + int(removed[1]) == 30
 

@@ -61,13 +61,19 @@ class UsageAndLogsTest(ClusterTest):
         try:
             usage = self.terminal("usage", "web")
             begun = time.monotonic()
-            partial = self.cluster("logs", "web", "-g", "timeout", check=True)
+            partial = self.cluster("logs", "web", "-g", "timeout")
             self.assertLess(time.monotonic() - begun, 3 + 2 * SLOWNESS)
             usage.read_until(r"(?s)agent-2\) is left out.*PEAK MEMORY")
+            self.assertEqual(usage.process.wait(20 * SLOWNESS), 1)
+            for command in ("top", "metrics", "volumes"):
+                done = self.cluster(command)
+                self.assertEqual((done.returncode, "is left out" in done.stderr), (1, True), command)
         finally:
             self.hidden.send_signal(signal.SIGCONT)
         self.assertIn("timeout", partial.stdout)
         self.assertIn("agent-2) is left out", partial.stderr)
+        self.assertEqual(partial.returncode, 1)
+        until(lambda: self.cluster("volumes").returncode == 0, 60, "the agent is back")
 
     def test_one_running_instance_prints_its_raw_output_also_after_a_restart(self):
         self.deploy("solo", "echo noise >&2; echo try $CLUSTER_ATTEMPT")

@@ -112,11 +112,23 @@ void announce_agent_removal(const Client& client, const std::string& name) {
                          age_text(agent.fence_wait), agent.hostname));
 }
 
+// With --keep-volumes the user has said that the machine returns, so files that cannot move may
+// stay.
+Result<DrainStatus> await_drain(const Client& client, const std::string& agent, Duration timeout,
+                                const ChangeAgentOptions& options) {
+  auto drained = client.with({.timeout = timeout}).wait_until_drained(agent).get();
+  if (drained || drained.error().code != Errc::failed || !options.site.keep_volumes) return drained;
+  auto status = client.drain_status(agent).get();
+  if (status && status->agent.mode == AgentMode::drained && !status->job_files.empty())
+    return status;
+  return drained;
+}
+
 int report_drain(const Client& client, const std::string& agent,
                  const ChangeAgentOptions& options) {
   const bool waits = options.wait > Duration::zero();
   if (waits) {
-    const auto drained = client.with({.timeout = options.wait}).wait_until_drained(agent).get();
+    const auto drained = await_drain(client, agent, options.wait, options);
     warn_of_remaining_data(drained);
     if (drained) return print_agent(drained->agent, options.json);
     if (drained.error().code != Errc::timed_out) return fail(drained.error());
@@ -182,9 +194,7 @@ int change_agents_by_attribute(const Client& client, const ChangeAgentOptions& o
   for (AgentInfo& agent : *agents) {
     if (options.wait == Duration::zero()) break;
     const auto left = std::chrono::ceil<Duration>(until - std::chrono::steady_clock::now());
-    const auto status = client.with({.timeout = std::max(left, Duration(1))})
-                            .wait_until_drained(agent.id.value())
-                            .get();
+    const auto status = await_drain(client, agent.id.value(), std::max(left, Duration(1)), options);
     if (!status && status.error().code == Errc::timed_out) {
       const auto now = client.drain_status(agent.id.value()).get();
       warn_of_remaining_data(now);
@@ -320,7 +330,8 @@ void add_agents(CliCommand program) {
                                         "Evict an agent's tasks before maintenance", drain);
   const CliOption keeps =
       command.flag("--keep-volumes", drain->site.keep_volumes,
-                   "The machines will return, so volumes stay; the default for one agent");
+                   "The machines will return: volumes stay, as by default for one agent, and so "
+                   "do outputs that no other agent can take");
   command
       .flag("--move-volumes", drain->moves_volumes,
             "Move volumes with their tasks; the default for an attribute")

@@ -6,6 +6,7 @@
 #include <csignal>
 #include <cstdio>
 #include <cstring>
+#include <limits>
 #include <map>
 #include <memory>
 #include <optional>
@@ -144,9 +145,11 @@ int follow_history(const Client& client, const EventHistoryOptions& filter, bool
 }
 
 int print_history(const CliClient& client, const EventsOptions& options) {
-  const auto filter = history_filter(client, options);
+  auto filter = history_filter(client, options);
   if (!filter) return fail(filter.error());
   if (options.follow) return follow_history(client, *filter, options.json);
+  if (std::ranges::count(options.given, "--limit") == 0)
+    filter->limit = std::numeric_limits<std::uint32_t>::max();
   const auto history = client.event_history(*filter).get();
   if (!history) return fail(history.error());
   print(list_of(history->events), options.json);
@@ -170,8 +173,8 @@ std::vector<CliOption> add_history_filters(CliCommand command, EventsOptions& op
               .not_empty(),
           command.option("--severity", options.severity, "Events that are at least this severe")
               .one_of({"info", "warning", "error"}),
-          command.number("--limit", filter.limit, "At most this many events, the latest ones")
-              .shows_default()};
+          command.number("--limit", filter.limit,
+                         "Only the latest events; default: all, or 1000 before following")};
 }
 
 int cmd_events(const EventsOptions& options) {

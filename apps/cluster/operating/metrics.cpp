@@ -19,7 +19,7 @@ int cmd_metrics(const ListOptions& options) {
   const std::string text = options.json ? record_to_json(*metrics, 2) + "\n"
                                         : to_prometheus(merge_metrics(metrics->processes));
   std::fputs(text.c_str(), stdout);
-  return metrics->processes.empty() ? 1 : 0;
+  return metrics->processes.empty() || !metrics->warnings.empty() ? 1 : 0;
 }
 
 }  // namespace
@@ -35,10 +35,10 @@ void add_metrics(CliCommand program) {
       "Examples:\n"
       "  cluster metrics\n"
       "  cluster metrics | grep cluster_log_sync\n"
-      "  cluster metrics > /var/lib/node_exporter/cluster.prom.new &&\n"
-      "    mv /var/lib/node_exporter/cluster.prom.new /var/lib/node_exporter/cluster.prom\n\n"
+      "  cluster metrics > /var/lib/node_exporter/cluster.prom.new\n"
+      "  mv /var/lib/node_exporter/cluster.prom.new /var/lib/node_exporter/cluster.prom\n\n"
       "The label `process` names the source of each value: process=\"master-1\". Standard error\n"
-      "lists processes that did not respond.");
+      "lists processes that did not respond, and the exit code is then 1.");
 }
 
 }  // namespace cluster::app

@@ -26,11 +26,10 @@ struct TopOptions {
   bool json = false;
 };
 
-Result<std::vector<AgentUsage>> measure(const Client& client, const std::string& job) {
+Result<UsageReport> measure(const Client& client, const std::string& job) {
   auto usage = client.usage({.job = job}).get();
-  if (!usage) return usage.error();
-  complain_of_agents(usage->skipped);
-  return std::move(usage->agents);
+  if (usage) complain_of_agents(usage->skipped);
+  return usage;
 }
 
 // Returns the lines that fit into the terminal, so that the first ones stay visible.
@@ -73,10 +72,10 @@ int cmd_top(const TopOptions& options) {
       continue;
     }
     if (!now) return fail(now.error());
-    const Listing table = usage_table(*before, *now, *order);
+    const Listing table = usage_table(before->agents, now->agents, *order);
     if (!is_live) {
       print(table, options.json);
-      return 0;
+      return before->skipped.empty() && now->skipped.empty() ? 0 : 1;
     }
     const std::string text = "\x1b[H\x1b[J" + cut_to_terminal(table.table());
     std::fwrite(text.data(), 1, text.size(), stdout);

@@ -64,7 +64,7 @@ int cmd_usage(const ShowUsageOptions& options) {
   } else {
     print(history_table(*history), false);
   }
-  return history->points.empty() && !history->skipped.empty() ? 1 : 0;
+  return history->skipped.empty() ? 0 : 1;
 }
 
 }  // namespace

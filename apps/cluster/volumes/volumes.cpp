@@ -39,13 +39,14 @@ int cmd_volumes(const VolumesOptions& scope) {
     if (scope.json || volume.problem.empty()) continue;
     complain("volume " + volume.name + " on " + volume.hostname + ": " + volume.problem);
   }
-  if (scope.json) return 0;
+  const int code = list->skipped.empty() && list->warnings.empty() ? 0 : 1;
+  if (scope.json) return code;
   std::fflush(stdout);
   for (const VolumeBackupSpace& one : list->backup_space) {
     complain("scheduled backups take " + bytes_text(static_cast<double>(one.bytes)) + " on " +
              one.hostname + "; `cluster volumes protection` lists them");
   }
-  return 0;
+  return code;
 }
 
 }  // namespace

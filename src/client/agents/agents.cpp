@@ -161,7 +161,6 @@ Op<VolumeProtectionList> backups_for_drain(Call call) {
   co_return list;
 }
 
-// Without `is_exhaustive`, it returns as soon as it knows that the drain is incomplete.
 // An agent's certificate may ask only for the files of jobs on that agent. Others get `denial`.
 Op<DrainStatus> get_own_drain_status(Call call, std::string id, Error denial) {
   const wire::GetJobFiles query{id};
@@ -176,6 +175,8 @@ Op<DrainStatus> get_own_drain_status(Call call, std::string id, Error denial) {
   co_return status;
 }
 
+// Without `is_exhaustive`, it returns as soon as it knows that the drain is incomplete, and fails
+// if waiting cannot complete it.
 Op<DrainStatus> get_drain_status(Call call, std::string name, bool is_exhaustive) {
   auto agent = co_await get_agent(call, name);
   if (!agent && is_exhaustive && agent.error().code == Errc::permission)
@@ -211,8 +212,15 @@ Op<DrainStatus> get_drain_status(Call call, std::string name, bool is_exhaustive
   const wire::JobFileHolder held = files->rows.empty() ? wire::JobFileHolder() : files->rows[0];
   status.job_files = held.files;
   status.job_files_problem = held.problem;
-  status.is_complete = is_drained && !is_moving && !moves_backups && !held.is_awaited &&
-                       status.needed_outputs.empty();
+  const bool is_at_rest = is_drained && !is_moving && !moves_backups && !held.is_awaited &&
+                          status.needed_outputs.empty();
+  const bool is_forced =
+      is_evacuated(status.agent) && status.agent.labels.at(evacuation_label) == evacuated_by_force;
+  status.is_complete = is_at_rest && (held.files.empty() || is_forced);
+  if (is_at_rest && !status.is_complete && !is_exhaustive) {
+    co_return Error{Errc::failed, fmt::format("{} would be lost with agent {}: {}; keep its disk",
+                                              held.files, status.agent.id.value(), held.problem)};
+  }
   co_return status;
 }
 

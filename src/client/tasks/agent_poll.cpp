@@ -16,6 +16,12 @@ Op<AgentPoll> poll_agents(Call call, wire::AdminBody request, Duration timeout,
   const wire::GetAgents get;
   auto agents = co_await call.ask<wire::AgentRows>(get);
   if (!agents) co_return agents.error();
+  AgentPoll poll;
+  for (const wire::AgentRow& row : agents->rows) {
+    const AgentRecord& agent = row.record;
+    if (!row.connected && agent.state != AgentRecord::State::gone && is_wanted_agent(agent, wanted))
+      poll.absent.push_back({agent.id.value(), agent.hostname, "it is not connected"});
+  }
   std::erase_if(agents->rows, [&](const wire::AgentRow& row) {
     return !row.connected || !is_wanted_agent(row.record, wanted);
   });
@@ -24,7 +30,6 @@ Op<AgentPoll> poll_agents(Call call, wire::AdminBody request, Duration timeout,
     responses.push_back(
         call.ask_agent<wire::AdminBody>({row.record.id, row.record.endpoint}, request, timeout));
   }
-  AgentPoll poll;
   for (std::size_t i = 0; i < responses.size(); ++i) {
     Response<wire::AdminBody> pending = std::move(responses[i]);
     auto response = co_await pending;

@@ -17,7 +17,8 @@ struct AgentPoll {
   };
   std::vector<Entry> entries{};
   std::vector<SkippedAgent> skipped{};
-  std::optional<Error> failure{};  // Is set if agents were asked, and none has responded.
+  std::vector<SkippedAgent> absent{};  // These were not asked, because they are not connected.
+  std::optional<Error> failure{};      // Is set if agents were asked, and none has responded.
 };
 
 // `wanted` is an id or a host name; empty: any agent.

@@ -142,6 +142,7 @@ Op<UsageReport> usage_call(Call call, UsageOptions options) {
   if (!poll) co_return poll.error();
   if (poll->failure) co_return *poll->failure;
   UsageReport report{.skipped = std::move(poll->skipped)};
+  report.skipped.insert(report.skipped.end(), poll->absent.begin(), poll->absent.end());
   for (AgentPoll::Entry& entry : poll->entries) {
     auto usage = admin::expect<wire::UsageRows>(std::move(entry.response));
     if (!usage) co_return usage.error();

@@ -77,7 +77,9 @@ std::string instance_name(const VolumeUser& user) {
 Result<KnownVolumes> ask_for_volumes(const Call& call, const std::string& agent) {
   auto poll = poll_agents(call, wire::GetVolumes{}, measuring_max, agent).get();
   if (!poll) return poll.error();
-  KnownVolumes known{.skipped = std::move(poll->skipped), .failure = std::move(poll->failure)};
+  KnownVolumes known{.skipped = std::move(poll->skipped),
+                     .absent = std::move(poll->absent),
+                     .failure = std::move(poll->failure)};
   for (AgentPoll::Entry& entry : poll->entries) {
     auto volumes = admin::expect<wire::VolumeRows>(std::move(entry.response));
     if (!volumes) return volumes.error();

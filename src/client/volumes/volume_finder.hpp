@@ -48,7 +48,8 @@ struct KnownVolumes {
   VolumesOfAgents answers{};
   std::vector<VolumeUser> users{};
   std::vector<SkippedAgent> skipped{};
-  std::optional<Error> failure{};  // Is set if no agent has responded.
+  std::vector<SkippedAgent> absent{};  // As in `AgentPoll`.
+  std::optional<Error> failure{};      // Is set if no agent has responded.
 };
 Result<KnownVolumes> learn_volumes(const Call&);
 // Leaves out the users. `agent` is an id or a host name; empty: all agents.

@@ -102,6 +102,7 @@ Result<VolumeList> volumes_call(const Call& call, const VolumeLookupOptions& opt
   auto known = ask_for_volumes(call, options.agent);
   if (!known) return known.error();
   VolumeList list{.skipped = known->skipped};
+  list.skipped.insert(list.skipped.end(), known->absent.begin(), known->absent.end());
   if (auto users = find_users(call)) {
     known->users = *std::move(users);
   } else if (call.ended()) {

@@ -37,6 +37,21 @@ TEST_CASE("each submission is a new job, unless it has an id or a key", "[client
     CHECK(error_of(client.job(name)).code == Errc::not_found);
 }
 
+TEST_CASE("results fail unless all tasks have succeeded", "[client][jobs]") {
+  EmbeddedCluster cluster;
+  const Client client = cluster.connect();
+  const JobSpec spec{.name = "half",
+                     .stages = {{.name = "a", .command = {.shell = "printf 1 > $CLUSTER_RESULT"}},
+                                {.name = "b", .after = {"a"}, .command = {.shell = "false"}}}};
+  value_of(client.wait(value_of(client.submit(spec))));
+
+  CHECK(error_of(client.results("half")).code == Errc::not_found);
+  CHECK(value_of(client.results("half", {.stage = "a"})).problem.empty());
+  const JobResults part = value_of(client.results("half", {.allow_missing = true}));
+  CHECK(part.results.size() == 1);
+  CHECK_THAT(part.problem, Catch::Contains("in stage b, 0 of 1 task"));
+}
+
 TEST_CASE("a batch gets its uploads, and yields results, outputs and failures", "[client][jobs]") {
   EmbeddedCluster cluster;
   const Client client = cluster.connect();

@@ -80,6 +80,18 @@ TEST_CASE("a lossless reader renews its hold without reading, and fails after a 
   CHECK(reader.result().value().error().code == Errc::truncated);
 }
 
+TEST_CASE("any reader fails at its end if the beginning that it wants is gone", "[logs]") {
+  const bool has_tail = GENERATE(false, true);
+  LogDialogue logs(false, has_tail ? std::optional<std::uint32_t>(5) : std::nullopt);
+  logs.reader.on_tasks({.rows = {logged_task(0, 1, TaskState::finished)}}, logs.now);
+
+  logs.respond(
+      wire::LogChunk{.data = Bytes("z"), .offset = 40, .ended = true, .lacks_start = has_tail});
+
+  CHECK(logs.events() == "opened warning z closed ");
+  CHECK(logs.result() == Errc::truncated);
+}
+
 TEST_CASE("logs of an unreachable agent fail after one timeout for all its tasks", "[logs]") {
   LogDialogue logs(false);
   logs.reader.on_tasks(

@@ -52,12 +52,14 @@ TEST_CASE("a long queue hides no tasks, and is sent only to who lists it", "[cli
     CHECK(bytes < 50'000);
   }
 
-  const std::vector<TaskInfo> all = value_of(client.tasks());
+  const std::vector<TaskInfo> all = value_of(client.tasks({.allow_missing = true}));
   REQUIRE(all.size() == 10'001);
   CHECK(all.back().state == TaskState::finished);
-  std::string totals;
-  for (const TaskInfo& task : all) totals += task.detail.value("waiting_total");
-  CHECK(totals == (is_old ? "" : "20003"));
+  if (!is_old) {
+    const Error cut = error_of(client.tasks());
+    CHECK(cut.code == Errc::truncated);
+    CHECK_THAT(cut.context, Catch::Contains("only 10000 of 20003 waiting tasks"));
+  }
   CHECK(value_of(client.demand()).waiting.at(0).count == 20'003);
 }
 
@@ -82,6 +84,23 @@ TEST_CASE("the pages of one list of tasks share one listing of the queue", "[cli
 
   CHECK(value_of(continuing.tasks()).size() == 3000);
   CHECK(value_of(admin.tasks()).size() == 9001);
+}
+
+TEST_CASE("a list has all ended tasks unless the caller limits them", "[client]") {
+  EmbeddedCluster cluster;
+  const Client admin = cluster.connect();
+  value_of(admin.volume_restores());  // This waits for the latest format.
+  std::atomic<std::uint32_t> limit = 0;
+  const Client client =
+      intercepted_client(cluster, [&](admin::Envelope request, calls::Backend& network) {
+        if (const auto* search = request.body.get_if<wire::SearchTasks>()) limit = search->limit;
+        return network.send(std::move(request));
+      });
+
+  value_of(client.tasks());
+  CHECK(limit >= 20'000);  // The masters remember so many.
+  value_of(client.tasks({.ended_max = 5}));
+  CHECK(limit == 5);
 }
 
 TEST_CASE("a slow page of tasks is not reported as a missing leader", "[client]") {

@@ -179,6 +179,7 @@ TEST_CASE("an old agent is named and not asked, and a search without any respons
 
   CHECK(world.search({}) == "new\n");
   CHECK_THAT(world.notes.at(0), Catch::Contains("upgrade it"));
+  CHECK(world.merger->result().value().error().code == Errc::unreachable);
   world.silent = std::to_string(0);
   CHECK(world.search({}).empty());
   CHECK(world.merger->result().value().error().code == Errc::unreachable);
@@ -222,6 +223,7 @@ TEST_CASE("a search reads archived logs, and reports those that it would have re
   CHECK(world.search({.tail = 2}) == "b\nd\n");
   REQUIRE(world.notes.size() == 1);
   CHECK_THAT(world.notes[0], Catch::Contains("the logs of 1 task of web.1 were removed"));
+  CHECK(world.merger->result().value().error().code == Errc::truncated);
   // Earlier clients would take a gap for a task.
   CHECK(agentlib::list_logged_tasks(world.disks[0].directory, {}).empty());
 }
@@ -254,6 +256,7 @@ TEST_CASE("a search reports the beginning that rotation has removed, if it is in
   CHECK(world.search({}) == "b\nc\n");
   CHECK(world.search({.tail = 3}) == "b\nc\n");
   CHECK(world.notes.size() == 2);
+  CHECK(world.merger->result().value().error().code == Errc::truncated);
 }
 
 }  // namespace
