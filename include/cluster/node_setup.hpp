@@ -14,6 +14,7 @@
 namespace cluster {
 
 struct AgentOptions;
+struct NodeOptions;
 
 // The values for `AgentOptions::resources` and `AgentOptions::reserved`.
 struct OfferedResources {
@@ -49,6 +50,10 @@ struct NodeDirectory {
 
   // Neither locks nor changes the directory, so its node may be running. A missing one is new.
   static Result<NodeDirectory> inspect(const std::string& path);
+  // Stores `cluster`, `self` and `members` of the node's `log` in its directory, and starts
+  // nothing. Call it once, at installation: the node then opens without them, so that a lost disk
+  // is an error. Fails with `already_exists` if this founder has had a directory before.
+  static Result<void> found(const NodeOptions&);
 };
 
 // Returns the path of the socket that a node opens in its directory.

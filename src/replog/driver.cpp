@@ -8,6 +8,7 @@
 #include "replog/hosting/member_options.hpp"
 #include "replog/own_ports.hpp"
 #include "replog/shared_logs.hpp"
+#include "replog/storage/founding_note.hpp"
 
 namespace cluster::replog {
 namespace {
@@ -123,6 +124,8 @@ Driver::Driver(runtime::Host& host, runtime::ListenerId listener, std::shared_pt
         [this](std::span<const ProposalOutcome> outcomes) { proposals_.on_outcomes(outcomes); },
         [this] { proposals_.on_restored(); });
   }
+  has_noted_founding_ = place.logs != nullptr || host.disks() != nullptr;
+  note_founding(configuration);
   check_state_ahead();
   on_step_end();
 }
@@ -414,7 +417,26 @@ void Driver::on(LeadershipChanged&& changed) {
 void Driver::on(MembersChanged&& changed) {
   ports_->set_members(peers_of(changed.configuration));
   snapshots_.on_members(changed.configuration);
+  note_founding(changed.configuration);
   on_role_change();
+}
+
+// A program's directory gets a neighbour only when a second log becomes possible.
+void Driver::note_founding(const Configuration& members) {
+  if (has_noted_founding_ || members.is_empty()) return;
+  const bool is_due = options_.founding_note_directory.empty()
+                          ? options_.members.size() == 1 && members.all().size() > 1
+                          : !options_.members.empty() || core().record().is_founder();
+  if (!is_due) return;
+  has_noted_founding_ = true;
+  const FoundingNote note{options_.directory, options_.founding_note_directory, identity().cluster,
+                          identity().member};
+  runner_.host().post_background([note, log = runner_.log()] {
+    if (const auto written = note.write(); !written) {
+      log.warning("cannot note its founding; start it without the founders' list", "why",
+                  written.error().context);
+    }
+  });
 }
 
 void Driver::on_role_change() {

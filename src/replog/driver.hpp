@@ -178,6 +178,7 @@ class Driver final : private HostedReplica, private ActionHandler {
   void start_catch_up(Promise<LogRange>, const runtime::CallTerms&);
   void stop_as(Errc, const Error& why);
   void on_role_change();
+  void note_founding(const Configuration&);
   void check_state_ahead();
   void continue_reading();
   void update_health();
@@ -200,6 +201,7 @@ class Driver final : private HostedReplica, private ActionHandler {
   WriterQueue writers_;
   LogReader reader_;
   Position forget_before_;  // A truncation up to here waits for a repair.
+  bool has_noted_founding_ = false;
   Snapshots snapshots_;
   DiskMonitor disk_;
   FlowControl flow_{runner_, disk_, limits_.unapplied_bytes_max};

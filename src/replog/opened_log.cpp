@@ -8,6 +8,7 @@
 #include "replog/recovery/new_cluster.hpp"
 #include "replog/state/state_calls.hpp"
 #include "replog/storage/disks.hpp"
+#include "replog/storage/founding_note.hpp"
 
 namespace cluster::replog {
 namespace {
@@ -131,6 +132,11 @@ StateHome state_home_of(const LogOptions& options) {
 
 Result<OpenedLog> open_directory(runtime::Host& host, LogOptions& options) {
   if (auto checked = complete_options(options); !checked) return std::move(checked).error();
+  if (!options.members.empty() && host.disks() == nullptr) {
+    const FoundingNote note{options.directory, options.founding_note_directory, options.cluster,
+                            options.self};
+    if (auto is_first = note.check_absent(); !is_first) return std::move(is_first).error();
+  }
   auto store = open_store_of(host, options, !options.members.empty() || !options.join.empty());
   if (!store) return std::move(store).error();
   return recover(host, *std::move(store), options, recover_window_bytes, LogId{});

@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 import threading
 import unittest
+from pathlib import Path
 
 from harness import PROGRAM, SLOWNESS, free_ports, kill_all, processes_of, program, until
 
@@ -286,6 +287,11 @@ class MembersTest(unittest.TestCase):
         directory = masters.directory(1)
         shutil.rmtree(directory)
         masters.start(1, *founding)
+        self.assertNotEqual(masters.processes.pop(1).wait(timeout=60), 0)
+        self.assertIn("has founded its cluster before", Path(masters.base, "master-1.log").read_text())
+        [note] = Path(masters.base).glob("master-1.founded-*")
+        note.unlink()
+        masters.start(1, *founding)
         masters.leader()
         masters.start(2)
         until(lambda: "second log" in program("recover", directory).stdout, 30, "the second log stops")
@@ -389,10 +395,33 @@ class MembersTest(unittest.TestCase):
         self.assertEqual(done.returncode, 2)
         self.assertIn("twice", done.stderr)
 
-    def test_init_prints_lines_for_the_systemd_unit_which_has_its_own_directory(self):
-        said = program("init", "127.0.0.1:7001", "127.0.0.1:7002", check=True).stdout
-        for number in (1, 2):
-            self.assertRegex(said, rf"MASTER_OPTIONS=--id {number} --members \S+ --cluster-id \w+ --certs \S+\n")
+    def test_the_unit_that_init_prints_founds_nothing_on_an_empty_disk(self) -> None:
+        masters = self.begin(count=2, spare=1)
+        rows = json.loads(program("init", *masters.founders, "--insecure", "--json", check=True).stdout)
+        for row in rows:
+            founding = shlex.split(row["found_command"].replace("/var/lib/cluster/master", masters.directory(row["id"])))
+            program(*founding[1:], check=True)
+            self.assertNotEqual(program(*founding[1:]).returncode, 0)
+            self.assertEqual(row["master_conf"], "MASTER_OPTIONS=--insecure")
+            masters.start(row["id"])
+        masters.leader()
+        masters.kill(1)
+        shutil.rmtree(masters.directory(1))
+
+        done = program("master", "--dir", masters.directory(1), "--insecure")
+
+        self.assertIn("is no master's directory yet", done.stderr)
+
+    def test_a_master_notes_its_founding_beside_its_certificates(self) -> None:
+        masters = self.begin(count=1, spare=0, with_certificates=True)
+        [row] = masters.found()
+        until(lambda: list(Path(masters.base, "certs/member-1").glob("founded-*")), 30, "it is noted")
+        masters.kill(1)
+        shutil.rmtree(masters.directory(1))
+        founding = shlex.split(row["command"].replace("/HERE", "/member-1"))[1:]
+
+        for more in ((), ("--found-only",)):
+            self.assertIn("has founded its cluster before", program(*founding, *more).stderr)
 
 
 if __name__ == "__main__":

@@ -46,7 +46,8 @@ cluster certs init certs
 cluster certs member certs --id 1 --host 127.0.0.1
 cluster certs client certs --name admin
 cp -r certs/member-1 /etc/cluster/certs
-cluster init 127.0.0.1:7001 | grep -o 'MASTER_OPTIONS=.*' >/etc/cluster/master.conf
+cluster init 127.0.0.1:7001 | grep -e --found-only | sh -e
+echo 'MASTER_OPTIONS=--certs /etc/cluster/certs' >/etc/cluster/master.conf
 echo 'AGENT_OPTIONS=--masters 127.0.0.1:7001 --certs /etc/cluster/certs' >/etc/cluster/agent.conf
 """
 AT = "--master 127.0.0.1:7001 --certs certs/client-admin"

@@ -1,9 +1,11 @@
 // `cluster master`: runs one member of the cluster's Paxos group.
+#include <filesystem>
 #include <memory>
 #include <string>
 
 #include "cli.hpp"
 #include "cluster/certificates.hpp"
+#include "cluster/node_setup.hpp"
 #include "daemon.hpp"
 #include "setting_options.hpp"
 #include "text.hpp"
@@ -14,6 +16,7 @@ namespace {
 struct MasterCommand {
   DaemonOptions daemon;
   std::string directory;
+  bool only_founds = false;
   SettingOptions given{NodeKind::master};
 };
 
@@ -22,6 +25,15 @@ int cmd_master(MasterCommand command) {
   auto master = command.given.settings().configure(
       {.directory = command.directory, .is_insecure = security.insecure});
   if (!master) return fail(master.error());
+  master->node.log.founding_note_directory =
+      security.chain.empty() ? security.directory
+                             : std::filesystem::absolute(security.chain).parent_path().string();
+  if (command.only_founds) {
+    if (master->node.log.members.empty())
+      return fail({Errc::invalid_argument, "--found-only needs --id, --members and --cluster-id"});
+    const auto founded = NodeDirectory::found(master->node);
+    return founded ? 0 : fail(founded.error());
+  }
   std::string& key = master->node.secrets_key_file;
   const auto used = use_identity(command.directory, {.secrets_key_file = key}, command.daemon);
   if (!used) return fail(used.error());
@@ -38,6 +50,8 @@ void add_master(CliCommand program) {
   options->given.add_to(command);
   command.option("--dir", options->directory, "The directory for this master's replica of the log")
       .required();
+  command.flag("--found-only", options->only_founds,
+               "Store --id, --members and --cluster-id in the empty directory, and exit");
   add_daemon_security(command, options->daemon);
   command.footer(
       "Examples:\n"

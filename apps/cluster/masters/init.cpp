@@ -16,9 +16,11 @@
 namespace cluster::app {
 namespace {
 
+constexpr const char* unit_directory = "/var/lib/cluster/master";
+
 struct InitOptions {
   std::vector<std::string> masters;  // HOST:PORT of each.
-  std::string directory = "/var/lib/cluster/master";
+  std::string directory = unit_directory;
   std::string certificates = "/etc/cluster/certs";
   bool insecure = false;
   bool json = false;
@@ -62,34 +64,38 @@ int cmd_init(const InitOptions& options) {
                 {"endpoint", "MASTER"},
                 {"cluster_id", ""},
                 {"command", "COMMAND"},
+                {"found_command", ""},
                 {"master_conf", ""}});
-  std::string configurations;
+  // The unit must not have the founders' list, or it would found the cluster again on a new disk.
+  const std::string configuration = "MASTER_OPTIONS=" + security;
+  std::string foundings;
   for (std::size_t i = 0; i < founders->size(); ++i) {
     const std::string id = std::to_string(i + 1);
     const std::string identity =
         fmt::format("--id {} --members {} --cluster-id {}", id, members, to_hex(cluster));
-    // The systemd unit has a --dir of its own.
-    const std::string configuration = fmt::format("MASTER_OPTIONS={} {}", identity, security);
-    configurations += "  " + configuration + "\n";
+    const std::string founding = fmt::format("{} master {} --dir {} {} --found-only", program,
+                                             identity, unit_directory, security);
+    foundings += "  " + founding + "\n";
     list.add({Cell::number(static_cast<std::int64_t>(i + 1)), to_string((*founders)[i]),
               to_hex(cluster),
               fmt::format("{} master {} --dir {} {}", program, identity,
                           shell_word(options.directory + "-" + id), security),
-              configuration});
+              founding, configuration});
   }
   if (!options.json) {
-    std::printf("cluster %s with %s. Start each on its own machine, with an empty directory:\n\n",
-                to_hex(cluster).c_str(), count_of(founders->size(), "master").c_str());
+    std::printf(
+        "cluster %s with %s. Start each once on its own machine, with an empty directory:\n\n",
+        to_hex(cluster).c_str(), count_of(founders->size(), "master").c_str());
   }
   print(list, options.json);
   if (!options.json) {
     std::printf(
-        "\nUnder systemd, put each machine's line into /etc/cluster/master.conf instead, and run\n"
-        "`systemctl enable --now cluster-master`:\n\n%s",
-        configurations.c_str());
+        "\nUnder systemd, run each machine's command once instead:\n\n%s\n"
+        "Then put this line into /etc/cluster/master.conf, and run\n"
+        "`systemctl enable --now cluster-master`:\n\n  %s\n",
+        foundings.c_str(), configuration.c_str());
     std::printf(
-        "\nThe cluster is ready once all of them run. To restart a master, --dir and --certs are "
-        "enough."
+        "\nThe cluster is ready once all of them run. Restart a master with only --dir and --certs."
         "\nTo add more masters, use `%s members add`.\n",
         program.c_str());
     if (founders->size() % 2 == 0) {

@@ -8,6 +8,7 @@
 #include "cluster/text.hpp"
 #include "replog/forming/note_file.hpp"
 #include "replog/storage/directory.hpp"
+#include "replog/storage/founding_note.hpp"
 
 namespace cluster::forming {
 namespace {
@@ -78,6 +79,9 @@ Result<Beginning> begin_single(Beginning begun) {
         "others must know where to reach this member: give LogOptions::listen or "
         "FormingOptions::advertise an address of this machine, with its port");
   }
+  const replog::FoundingNote earlier{
+      begun.options.directory, begun.options.founding_note_directory, {}, {}};
+  if (auto is_first = earlier.check_absent(); !is_first) return std::move(is_first).error();
   Plan plan{.round = 1,
             .cluster = ClusterUid(system_random() | 1),
             .members = {{.id = NodeId(1), .endpoint = begun.endpoint}}};

@@ -104,6 +104,8 @@ struct Note {
   std::string secret;
 
   bool is_done() const { return is_settled || !token.empty(); }
+  // True if the operator has listed the founders, and so changes the members by hand too.
+  bool is_listed() const { return plan && plan.round == 0; }
   // True if a formation has begun to bring the directory into a cluster.
   explicit operator bool() const { return static_cast<bool>(plan) || !token.empty(); }
   friend bool operator==(const Note&, const Note&) = default;

@@ -107,6 +107,23 @@ TEST_CASE("a member goes on though its note is damaged", "[forming]") {
   CHECK(takes_an_entry(machines[0]));
 }
 
+TEST_CASE("a single founder whose cluster has grown refuses an empty directory", "[forming]") {
+  Machines machines(2);
+  machines[0].begin(Formation::single());
+  machines[0].open();
+  REQUIRE(takes_an_entry(machines[0]));
+  REQUIRE(machines[0].log->add_member({.endpoint = machines[1].endpoint}).get());
+  const std::filesystem::path directory = machines[0].directory;
+  REQUIRE(comes_true([&] {
+    return std::ranges::any_of(std::filesystem::directory_iterator(directory.parent_path()),
+                               [](const auto& one) { return one.path().has_extension(); });
+  }));
+  machines[0].stop();
+  std::filesystem::remove_all(directory);
+
+  CHECK(refused(machines[0], Formation::single()).code == Errc::already_exists);
+}
+
 TEST_CASE("one machine more joins as a learner, and votes when a voter is gone", "[forming]") {
   Machines machines(4);
   found(machines, 3, quick);

@@ -198,6 +198,23 @@ TEST_CASE("a member that was removed says so to its callers", "[replog][members]
   group.append(group[2], "z");
 }
 
+TEST_CASE("a sole founder whose log has grown does not found it again", "[replog][members]") {
+  Group group(1);
+  group.join(group[1]);
+  const std::string note = group.directory(one) + ".founded-0000000000000007-1";
+  REQUIRE(comes_true([&] { return std::filesystem::exists(note); }));
+  group.stop(one);
+  std::filesystem::remove_all(group.directory(one));
+  Runtime runtime = Runtime::threads({.security = Insecure{}});
+
+  const auto again = GENERATE(false, true) ? Log::open(runtime, group.founder(one))
+                                           : Log::found(runtime, group.founder(one));
+
+  REQUIRE_FALSE(again);
+  CHECK(again.error().code == Errc::already_exists);
+  CHECK_THAT(again.error().context, Contains(note));
+}
+
 TEST_CASE("a founder with a new directory is refused and said to be another", "[replog][members]") {
   Group group;
   get(group[1].append(bytes("x")));

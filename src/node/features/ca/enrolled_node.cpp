@@ -83,6 +83,9 @@ void complete_options(NodeOptions& options, const pki::Holder& holder) {
     return;
   }
   options.secrets_key_file = holder.folder().path_of(pki::secrets_file);
+  // Only an enrollment founds a cluster, and its certificates are in the directory.
+  if (options.log.founding_note_directory.empty())
+    options.log.founding_note_directory = holder.folder().path();
   if (state->is_founding) options.formation = Formation::single();
   const auto directory = NodeDirectory::inspect(options.directory);
   if (!directory || !directory->is_new) return;
