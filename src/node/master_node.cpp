@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/wire/backup_messages.hpp"
 #include "base/certificate_expiry.hpp"
 #include "base/check.hpp"
 #include "base/random.hpp"
@@ -13,6 +14,7 @@
 #include "master/jobs/pending_listing.hpp"
 #include "node/master_relay.hpp"
 #include "node/master_surroundings.hpp"
+#include "node/own_backups.hpp"
 #include "replog/open.hpp"
 
 namespace cluster::node {
@@ -49,7 +51,15 @@ Result<std::unique_ptr<MasterNode>> MasterNode::start(runtime::Host& host,
   auto log = replog::open_listening(host, std::move(of_log));
   if (!log) return std::move(log).error();
   auto node = std::make_unique<MasterNode>(host, registry, *std::move(log), std::move(features));
-  runtime::run_on_node(host, [&] { node->begin(options); });
+  const std::string& directory = options.log.directory;
+  const bool is_on_disk = host.disks() == nullptr;
+  const auto found =
+      is_on_disk ? list_own_backups(directory, host.wall_now()) : std::vector<OwnBackup>();
+  runtime::run_on_node(host, [&] {
+    node->begin(options);
+    if (is_on_disk)
+      node->backups_ = std::make_unique<OwnBackups>(*node->surroundings_, directory, found);
+  });
   return node;
 }
 
@@ -70,6 +80,7 @@ MasterNode::~MasterNode() {
   runtime::run_on_node(host_, [this] {
     alarm_.reset();
     lifeline_ = {};
+    backups_.reset();
     controllers_.reset();
     authority_.reset();
     surroundings_.reset();
@@ -150,7 +161,12 @@ void MasterNode::begin(const MasterNodeOptions& options) {
           .images = [this] { return controller<master::RequestResolver>(); },
           .expects_new_format = [this] { return digests_->expects_new_format(); },
           .after_new_format =
-              [this](Callback then) { digests_->after_new_format(std::move(then)); }},
+              [this](Callback then) { digests_->after_new_format(std::move(then)); },
+          .own_backups = [this]() -> std::optional<wire::AdminBody> {
+            auto schedule = backups_ ? backups_->schedule() : std::nullopt;
+            if (!schedule) return std::nullopt;
+            return wire::AdminBody(*std::move(schedule));
+          }},
       operators::ServiceOptions{.self = log_->self(),
                                 .cluster = replog::cluster_of(*log_),
                                 .ping_interval = ping_interval_of(options),
@@ -276,6 +292,7 @@ Metrics MasterNode::metrics() const {
   add(relay_->metrics());
   add(digests_->watch().metrics());
   add(keys_->service().metrics());
+  if (backups_) add(backups_->metrics());
   if (controllers_) add(controllers_->metrics());
   return all;
 }

@@ -30,6 +30,7 @@ namespace cluster::node {
 
 class MasterRelay;
 class MasterSurroundings;
+class OwnBackups;
 
 // Returns the endpoint at which a process reaches its own listener.
 Endpoint own_endpoint(Endpoint bound);
@@ -112,6 +113,7 @@ class MasterNode {
   std::unique_ptr<operators::Service> operators_;
   HttpRequests http_{host_};
   std::unique_ptr<MasterSurroundings> surroundings_;
+  std::unique_ptr<OwnBackups> backups_;  // Null on a simulated disk.
   std::unique_ptr<master::ControllerHost> controllers_;
   std::function<void(const Error&)> on_failed_;
   std::optional<Error> failure_;

@@ -184,7 +184,7 @@ Result<void> Node::Impl::open_log(const LogOptions& log) {
 // needs reports from each member, and newcomers may ask any of them.
 std::optional<MemberKeeperOptions> Node::Impl::keeper_options() const {
   auto note = outer.disks() == nullptr ? forming::read_note(options.directory) : forming::Note{};
-  const bool was_formed = note && (*note || !note->secret.empty());
+  const bool was_formed = note && !note->is_listed() && (*note || !note->secret.empty());
   if (!options.formation && !was_formed && !enrolled) return std::nullopt;
   MemberKeeperOptions keeper{.policy = options.members, .secret = {}};
   if (note) keeper.secret = note->secret;

@@ -3,6 +3,7 @@ import json
 import os
 import shutil
 import unittest
+from pathlib import Path
 
 from harness import ClusterTest, program, until
 from s3_server import S3Server
@@ -25,7 +26,7 @@ class BackupScheduleTest(ClusterTest):
         self.assertIn("backup of the masters has failed", self.cluster("doctor").stdout)
         self.assertRegex(self.cluster("metrics").stdout, r"cluster_backup_failing\S* 1\n")
         self.cluster("backup-schedule", "remove", check=True)
-        self.assertIn("no backups are scheduled", self.cluster("backup-schedule").stderr)
+        self.assertRegex(self.cluster.json("backup-schedule")["place"], r"/master-\d/backups$")
 
     @unittest.skipUnless(shutil.which("rclone"), "rclone is not installed")
     def test_credentials_for_s3_come_from_a_secret(self):
@@ -60,6 +61,34 @@ class BackupScheduleTest(ClusterTest):
         checked = json.loads(program("restore", "--json", latest["file"], check=True).stdout)
         self.assertEqual(checked["secrets_keys"], [key])
         self.assertIn(key, self.cluster("backup", directory + "/manual", check=True).stdout)
+
+
+class OwnBackupsTest(ClusterTest):
+    up = ("--masters", "3", "--agents", "1")
+
+    def test_every_master_has_a_backup_from_which_the_cluster_returns(self) -> None:
+        self.cluster("secrets", "set", "password", input="kept", check=True)
+        directory = Path(self.cluster.directory)
+        until(lambda: len(list(directory.glob("master-*/backups/*.backup"))) == 3, 90, "all have a backup")
+        shown = until(lambda: (found := self.cluster.json("backup-schedule"))["file"] and found, 30, "it is shown")
+        self.assertEqual(len(shown["secrets_keys"]), 1)
+        self.assertIn("secrets.key", self.cluster("backup-schedule", check=True).stdout)
+        [backup] = directory.glob("master-2/backups/*")
+        self.assertEqual((backup.stat().st_mode & 0o777, backup.parent.stat().st_mode & 0o777), (0o600, 0o700))
+        saved = shutil.copy(backup, self.cluster.base)
+
+        for _ in range(2):
+            self.cluster("secrets", "set", "password", input="lost", check=True)
+            self.cluster("down", "--keep", check=True, timeout=120)
+            for master in directory.glob("master-?"):
+                shutil.rmtree(master)
+            program("restore", saved, "--dir", str(directory / "master-1"), "--listen", "127.0.0.1:7001", check=True)
+            self.cluster.up()
+
+            done = self.cluster("run", "--set", 'secrets=[{name="password", variable="P"}]', "--", "printenv", "P",
+                                check=True)
+            self.assertEqual(done.stdout, "kept\n")
+            self.assertEqual(len(self.cluster.json("members")), 3)
 
 
 if __name__ == "__main__":

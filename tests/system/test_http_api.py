@@ -116,7 +116,7 @@ class RoutesTest(ApiTest):
         self.post("plan", {**SERVICE, "name": "web", "instances": 2})
         plain = {path[1:] for path, methods in self.document["paths"].items() if "get" in methods and "{" not in path}
         plain -= {"access", "events", "events/watch", "key-changes", "login", "login/callback", "login/link"}
-        plain -= {"ca", "identities", "join-tokens", "backup-schedule"}  # This cluster has none of these.
+        plain -= {"ca", "identities", "join-tokens"}  # This cluster has none of these.
         for target in (*sorted(plain),
                        *(of_task + part for part in ("", "/output", "/usage", "/files", "/download?path=stdout")),
                        *("services/web" + part for part in ("", "/diff", "/instances", "/scaling", "/watch?goal=instances")),
@@ -296,7 +296,7 @@ class RoutesTest(ApiTest):
 
     def test_backups_cannot_be_sent_to_a_directory_of_the_master(self):
         self.assertIn("s3://", self.post("backup-schedule", {"place": self.cluster.base}, status=400)["error"])
-        self.get("backup-schedule", status=404)
+        self.assertNotEqual(self.get("backup-schedule")["place"], self.cluster.base)
 
     def test_a_backup_can_be_restored(self):
         file = Path(self.cluster.base, "backup")

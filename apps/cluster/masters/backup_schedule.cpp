@@ -48,6 +48,10 @@ int print_backup_schedule(const Result<BackupSchedule>& schedule, bool json) {
              : fmt::format("secrets.key with {}", fmt::join(schedule->secrets_keys, ", ")));
   }
   line("problem", schedule->problem);
+  std::puts(
+      "\nNo backup contains secrets.key, without which secrets and the CA cannot be restored. Keep "
+      "a\n"
+      "copy of that file and of the backups on another machine.");
   return 0;
 }
 
@@ -86,7 +90,8 @@ void add_backup_schedule(CliCommand program) {
       add(program, "backup-schedule", "Show or change the scheduled backups of the masters",
           show_backup_schedule);
   show.footer(
-      "Examples:\n  cluster backup-schedule\n  cluster backup-schedule set --wait /mnt/backups");
+      "Examples:\n  cluster backup-schedule\n  cluster backup-schedule set --wait /mnt/backups\n\n"
+      "Until a schedule is set, each master writes backups into its own directory.");
 
   const CliCommand set =
       add(show, "set", "Back up the masters now and on a schedule", set_backup_schedule);
@@ -113,7 +118,8 @@ void add_backup_schedule(CliCommand program) {
       "The leading master writes the files. S3 needs rclone on all masters.");
 
   const CliCommand remove =
-      add(show, "remove", "Remove the backup schedule; their files stay", remove_backup_schedule);
+      add(show, "remove", "Go back to the masters' own backups; the files stay",
+          remove_backup_schedule);
   add_change_options(remove, options->change, false);
   remove.footer("Example:\n  cluster backup-schedule remove");
 }

@@ -11,7 +11,9 @@
 #include "local/cluster_starter.hpp"
 #include "local/local_addresses.hpp"
 #include "replog/recovery/copied_members.hpp"
+#include "replog/recovery/inspection.hpp"
 #include "replog/storage/directory.hpp"
+#include "text.hpp"
 
 namespace cluster::app {
 namespace {
@@ -117,10 +119,50 @@ Result<void> take_drafts(const LocalCluster& cluster) {
   return {};
 }
 
+// Makes the masters' directories anew under another cluster id, each from its own or all from
+// `source`.
+Result<void> renew_masters(LocalCluster& cluster, const std::string& source = {}) {
+  std::vector<replog::CopiedMember> members;
+  for (const LocalDaemon& master : cluster.masters) {
+    members.push_back({.id = NodeId(master.number),
+                       .from = source.empty() ? cluster.directory_of(master) : source,
+                       .to = draft_of(cluster, master),
+                       .endpoint = master.endpoint});
+  }
+  const ClusterUid own(system_random() | 1);
+  auto done =
+      replog::copy_cluster(members, own, system_random(), source.empty() ? WallTime() : wall_now());
+  if (!done) return done;
+  // From here on, the drafts are the masters' directories.
+  cluster.cluster = own;
+  done = save_local_cluster(cluster);
+  return done ? take_drafts(cluster) : done;
+}
+
+// Nothing but the result of `cluster restore` may be there, because all directories are replaced.
+bool is_restored(const LocalCluster& cluster) {
+  const std::string first = cluster.directory_of(cluster.masters.front());
+  const auto known = replog::read_directory(first);
+  if (!known || known->is_copy || known->identity.cluster == cluster.cluster) return false;
+  std::error_code ignored;
+  const auto present = std::ranges::count_if(cluster.masters, [&](const LocalDaemon& master) {
+    return fs::exists(cluster.directory_of(master), ignored);
+  });
+  if (present > 1 || fs::exists(first + "/backups", ignored)) return false;
+  const auto found = replog::inspect_directory(first, replog::InspectionDepth::quick);
+  return found && !found->is_in_use &&
+         found->recovered.configuration.record().founding == replog::FoundingId::at({}, 0);
+}
+
 }  // namespace
 
 Result<bool> settle_copy(LocalCluster& cluster, bool follow_links) {
   if (auto taken = take_drafts(cluster); !taken) return std::move(taken).error();
+  if (is_restored(cluster)) {
+    say("the masters begin with the restored data");
+    const auto renewed = renew_masters(cluster, cluster.directory_of(cluster.masters.front()));
+    return renewed ? Result<bool>(false) : renewed.error();
+  }
   if (!is_copy(cluster)) return false;
   if (const LocalDaemon* running = cluster.running()) {
     return Error{
@@ -138,20 +180,7 @@ Result<bool> settle_copy(LocalCluster& cluster, bool follow_links) {
   if (auto removed = remove_logs(cluster); !removed) return std::move(removed).error();
   if (has_original) shift_task_ports(cluster);
   if (auto chosen = choose_ports(cluster); !chosen) return std::move(chosen).error();
-  std::vector<replog::CopiedMember> members;
-  for (const LocalDaemon& master : cluster.masters) {
-    members.push_back({.id = NodeId(master.number),
-                       .from = cluster.directory_of(master),
-                       .to = draft_of(cluster, master),
-                       .endpoint = master.endpoint});
-  }
-  const ClusterUid own(system_random() | 1);
-  auto made = replog::copy_cluster(members, own, system_random());
-  if (!made) return std::move(made).error();
-  // From here on, the drafts are the masters' directories.
-  cluster.cluster = own;
-  if (auto saved = save_local_cluster(cluster); !saved) return std::move(saved).error();
-  if (auto taken = take_drafts(cluster); !taken) return std::move(taken).error();
+  if (auto renewed = renew_masters(cluster); !renewed) return std::move(renewed).error();
   return true;
 }
 

@@ -59,15 +59,18 @@ Result<Json> create_first_tokens(const Client& client) {
   return tokens;
 }
 
-std::string next_steps(const Json& tokens) {
+std::string next_steps(const Json& tokens, const std::string& directory) {
   return fmt::format(
       "\nOn two more machines, so that the cluster survives the loss of a master:\n  sudo cluster "
       "join --as master {}\n"
       "On every other machine:\n  sudo cluster join {}\n"
       "On your own computer, as the administrator:\n  cluster login {}\n\n"
       "Keep these tokens secret. They expire in 24 hours, and work only while this machine is up.\n"
-      "`cluster join-tokens create` prints more, which name all masters.",
-      tokens.value("master", ""), tokens.value("agent", ""), tokens.value("user", ""));
+      "`cluster join-tokens create` prints more, which name all masters.\n\n"
+      "Each master backs itself up into {}/backups. Copy {}/pki/secrets.key\n"
+      "to a safe place now: no backup contains it, and a restore needs it.",
+      tokens.value("master", ""), tokens.value("agent", ""), tokens.value("user", ""), directory,
+      directory);
 }
 
 void warn_of_denied_ingress(const Client& client) {
@@ -264,7 +267,7 @@ class MachineSetup {
                     is_master_ ? " at " + to_string(endpoint_) : "",
                     is_changed_ ? "" : "; nothing has changed"));
     if (is_founder)
-      say(is_new_ ? next_steps(*tokens)
+      say(is_new_ ? next_steps(*tokens, directory_.path())
                   : "`cluster join-tokens create` prints tokens for other machines and users");
     return {};
   }

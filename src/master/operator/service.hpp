@@ -79,6 +79,8 @@ struct ServiceParts {
   // calls back when that is over.
   std::function<bool()> expects_new_format = [] { return false; };
   std::function<void(Callback)> after_new_format = {};
+  // Returns the `BackupSchedule` of this master's own backups, unless the operator has set one.
+  std::function<std::optional<wire::AdminBody>()> own_backups = {};
 };
 
 struct ServiceOptions {

@@ -6,6 +6,7 @@
 
 #include "replog/recovery/inspection.hpp"
 #include "replog/recovery/new_cluster.hpp"
+#include "replog/recovery/successor_round.hpp"
 
 namespace cluster::replog {
 namespace {
@@ -56,7 +57,7 @@ NodeId furthest_of(const std::map<NodeId, Inspection>& copies) {
 }  // namespace
 
 Result<void> copy_cluster(const std::vector<CopiedMember>& members, ClusterUid cluster,
-                          std::uint64_t seed) {
+                          std::uint64_t seed, WallTime now) {
   Copies copies = inspect(members);
   if (!copies.has_any) return Error{Errc::not_found, "there is no member's directory to copy"};
   if (copies.sound.size() < members.size() / 2 + 1) {
@@ -76,7 +77,8 @@ Result<void> copy_cluster(const std::vector<CopiedMember>& members, ClusterUid c
     if (!open) return std::move(open).error();
     accepted.emplace(id, *std::move(open));
   }
-  const Ballot ballot = ballot_beyond(round, base.directory.identity.member);
+  const Ballot ballot{.round = successor_round(round, base.directory.identity.content, now),
+                      .member = base.directory.identity.member};
   auto open = settle_open(accepted, chosen.chosen_end, chosen.chosen_term, ballot);
   if (!open) return std::move(open).error();
 

@@ -23,8 +23,9 @@ struct CopiedMember {
 
 // `members` are all voters of the new cluster. `seed` generates their incarnations. Fails with
 // `corrupt` if too few copies are sound (the context names the damaged ones), and with `not_found`
-// if none of them is a member's directory.
+// if none of them is a member's directory. Give `now` if the new cluster succeeds the old one, as
+// for `restore_backup`.
 Result<void> copy_cluster(const std::vector<CopiedMember>& members, ClusterUid cluster,
-                          std::uint64_t seed);
+                          std::uint64_t seed, WallTime now = {});
 
 }  // namespace cluster::replog

@@ -9,6 +9,7 @@
 #include <array>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <future>
 #include <thread>
 
@@ -249,6 +250,44 @@ TEST_CASE("a node that is alone on purpose forms at once, and nobody forms by ac
   options.formation = Formation::single();
   copies.nodes[0].emplace(got(Node::open(copies.runtimes[0], options)));
   got(copies.nodes[0]->registry().put("a", Bytes("1"), patient).get());
+}
+
+TEST_CASE("a node backs itself up, and keeps a bounded number of its own files",
+          "[node][backups]") {
+  namespace fs = std::filesystem;
+  Copies copies(1);
+  const fs::path folder = copies.directory(0) + "/backups";
+  fs::create_directories(folder);
+  const auto leave = [&](const std::string& name, std::chrono::hours age) {
+    std::ofstream(folder / name) << "old";
+    fs::last_write_time(folder / name, fs::file_time_type::clock::now() - age);
+    return folder / name;
+  };
+  std::vector<fs::path> old;
+  for (int day = 1; day <= 9; ++day) {
+    old.push_back(leave("auto-0000000000000007-" + std::to_string(day) + ".backup",
+                        std::chrono::hours(24 * day)));
+  }
+  const fs::path foreign = leave("mine.backup", std::chrono::hours(1000));
+  const fs::path draft = leave("auto-0000000000000007-0.backup.writing", std::chrono::hours(1));
+  // The third file is as large as a tenth of the disk, without using any of it.
+  const bool is_large = GENERATE(false, true);
+  if (is_large) {
+    const auto written = fs::last_write_time(old[2]);
+    fs::resize_file(old[2], fs::space(folder).capacity / 10);
+    fs::last_write_time(old[2], written);
+  }
+
+  copies.open(0);
+
+  const auto end = std::chrono::steady_clock::now() + node_patience;
+  while (fs::exists(old.back()) && std::chrono::steady_clock::now() < end)
+    std::this_thread::sleep_for(milliseconds(20));  // poll
+  for (std::size_t i = 0; i < old.size(); ++i)
+    CHECK(fs::exists(old[i]) == (i < (is_large ? 2 : 7)));
+  CHECK(fs::exists(foreign));
+  CHECK_FALSE(fs::exists(draft));
+  CHECK(fs::status(folder).permissions() == fs::perms::owner_all);
 }
 
 TEST_CASE("a program that blocks where its continuations run holds up nobody else", "[node]") {

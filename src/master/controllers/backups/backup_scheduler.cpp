@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "api/model/clocks.hpp"
-#include "base/metrics/metrics.hpp"
 #include "master/authority/secrets_keys.hpp"
 #include "master/controllers/backups/backup_schedule.hpp"
 
@@ -81,12 +80,7 @@ Metrics BackupScheduler::metrics() const {
   if (document == nullptr) return {};
   const auto schedule = documents::backup_schedule.read(document);
   const WallTime written = schedule ? schedule->written_at : WallTime();
-  return {
-      gauge("cluster_backup_failing", "1 if the latest scheduled backup of the masters has failed.",
-            !schedule || !schedule->problem.empty()),
-      gauge("cluster_backup_last_success_timestamp_seconds",
-            "When the latest scheduled backup of the masters was written.",
-            std::chrono::duration<double>(written.time_since_epoch()).count())};
+  return operators::backup_metrics(!schedule || !schedule->problem.empty(), written);
 }
 
 }  // namespace cluster::master
