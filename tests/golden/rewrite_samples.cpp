@@ -6,9 +6,12 @@
 #include "api/model/api_setting.hpp"
 #include "api/model/colocation.hpp"
 #include "api/model/failure_notice.hpp"
+#include "api/model/job_ages.hpp"
+#include "api/model/job_file_move.hpp"
 #include "api/model/job_network.hpp"
 #include "api/model/pool.hpp"
 #include "api/model/size_limits.hpp"
+#include "api/model/team.hpp"
 #include "api/model/uploads.hpp"
 #include "api/model/volume_backups.hpp"
 #include "api/model/volume_set.hpp"
@@ -82,7 +85,8 @@ Result<std::string> rewrite_document(const std::string& name, ByteView value) {
             documents::pool_machines, documents::authority, documents::revocations,
             documents::join_tokens, documents::identities, documents::backup_schedule,
             documents::job_networks, documents::size_limits, documents::volume_backups,
-            documents::volume_recoveries);
+            documents::volume_recoveries, documents::job_ages, documents::job_file_moves,
+            documents::shares, documents::teams);
   return result;
 }
 

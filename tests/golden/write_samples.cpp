@@ -5,9 +5,12 @@
 #include "api/model/api_setting.hpp"
 #include "api/model/colocation.hpp"
 #include "api/model/failure_notice.hpp"
+#include "api/model/job_ages.hpp"
+#include "api/model/job_file_move.hpp"
 #include "api/model/job_network.hpp"
 #include "api/model/pool.hpp"
 #include "api/model/size_limits.hpp"
+#include "api/model/team.hpp"
 #include "api/model/uploads.hpp"
 #include "api/model/volume_backups.hpp"
 #include "api/model/volume_set.hpp"
@@ -125,6 +128,10 @@ void print_documents() {
   print_document<SizeLimitsRecord>("settings/size-limits", to_json);
   print_document<VolumeBackupHistory>("volume-backups/a", to_json);
   print_document<VolumeRecovery>("volume-recovery/a", to_json);
+  print_document<JobAgesRecord>("job-ages", to_json);
+  print_document<JobFileMove>("job-file-move/a", to_json);
+  print_document<SharesRecord>("shares/a", to_json);
+  print_document<TeamRecord>("team/a", to_json);
   print_document<MigrationRecord>("migration/a", encode_migration);
   print_document<PoolRecord>(std::string(PoolRecord::prefix) + "a", encode_pool_document);
   print_document<PoolStatusRecord>(std::string(PoolStatusRecord::prefix) + "a",
