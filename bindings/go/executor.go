@@ -47,7 +47,7 @@ type TaskReport struct {
 	State   TaskState
 	Reason  string // One word.
 	Message string // A sentence for a person.
-	Data    []byte // For the framework; up to 1 MiB.
+	Data    []byte // For the framework; up to 960 KiB.
 }
 
 // OpenExecutor connects this program to its agent. It fails if the program was not launched as an

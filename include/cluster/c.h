@@ -1504,7 +1504,7 @@ typedef struct cluster_task_status {
   int32_t health;      /* 0: not known, 1: it is not healthy, 2: it is. */
   const char* reason;  /* One word; may be NULL. */
   const char* message; /* A sentence for a person; may be NULL. */
-  cluster_slice data;  /* For the framework; up to 1 MiB. */
+  cluster_slice data;  /* For the framework; up to 960 KiB. */
 } cluster_task_status;
 #define CLUSTER_TASK_STATUS_INIT                                     \
   {                                                                  \

@@ -69,7 +69,7 @@ class TaskExecutor {
   ~TaskExecutor();
 
   // Reports a task's new status: `task`, `state`, `exit`, `reason`, `message`, `healthy`, `ready`
-  // and `data` (up to 1 MiB) reach the framework. Fails with `invalid_argument`. A status that
+  // and `data` (up to 960 KiB) reach the framework. Fails with `invalid_argument`. A status that
   // follows the task's end is ignored.
   Result<void> update(TaskStatus);
   // Sends bytes to the framework, which gets them at most once.

@@ -18,7 +18,7 @@ namespace cluster {
 
 namespace {
 
-constexpr std::size_t data_max = 1 << 20;
+constexpr std::size_t data_max = 960 << 10;  // See `MasterLimits::status_data_max`.
 
 std::string variable(const char* name) {
   const char* value = std::getenv(name);

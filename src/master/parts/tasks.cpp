@@ -8,6 +8,7 @@
 
 #include "api/model/format.hpp"
 #include "api/model/restart_policy.hpp"
+#include "api/model/task_digests.hpp"
 #include "base/check.hpp"
 #include "master/history/annotator.hpp"
 #include "master/history/task_reports.hpp"
@@ -22,6 +23,21 @@
 #include "master/state/task_callers.hpp"
 
 namespace cluster::master {
+namespace {
+
+// The end of a task also has its images, but the tasks that start meanwhile need the same ones.
+void report_images(const ClusterState& state, const TaskKey& key, const TaskStatus& status,
+                   Effects& effects) {
+  const TaskRecord* task = state.find(key);
+  const JobRecord* job = task != nullptr && task->job ? state.find(task->job->job) : nullptr;
+  if (job == nullptr || job->stages.empty() || state.format() < registry::format_of_safe_defaults)
+    return;
+  auto images = decode_task_digests(status.digests.view()).images;
+  if (!std::ranges::includes(job->images, images))
+    effects.propose(ReportImages{key.task, std::move(images)});
+}
+
+}  // namespace
 
 void Tasks::launch(Timestamp at, TaskRecord record, const Account& account, Effects& effects) {
   record.status = {
@@ -167,6 +183,10 @@ void Tasks::on_update(Timestamp at, const AgentId& agent, const FrameworkId& fra
                         std::to_string(status.data.size()) + " bytes was dropped; the most is " +
                         std::to_string(parts_.options.limits.status_data_max);
       status.data = Bytes();
+      if (status.state == TaskState::finished) {
+        status.state = TaskState::failed;
+        status.reason = "result";
+      }
     }
     task.end_sequence = std::max(task.end_sequence, said.sequence);
     // The agent gets its acknowledgement when the end is committed.
@@ -257,6 +277,8 @@ void Tasks::on_progress(Timestamp at, LivingTask& task, TaskStatus status, Effec
   const TaskKey key = task.key;
   parts_.agents.on_launch_news(at, task.agent, key, status, effects);
   add_step(task, status);
+  if (!status.digests.empty() && (!task.latest || task.latest->digests != status.digests))
+    report_images(parts_.state, key, status, effects);
   if (task.latest) record_restart(parts_.state, key, *task.latest, status, effects);
   record_oom_kills(parts_.state, key, task.latest, status, effects);
   if (status.state == TaskState::running && status.message.empty())

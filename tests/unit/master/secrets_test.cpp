@@ -158,7 +158,7 @@ TEST_CASE("a framework gets the data of a last status before the state's format 
   CHECK(updates[0].status.data == Bytes("result"));
 }
 
-TEST_CASE("too much data in a task's last status is dropped, and the message says so",
+TEST_CASE("a task has not finished if the data of its last status cannot be delivered",
           "[master][limits]") {
   World world;
   world.options.limits.status_data_max = 4;
@@ -174,6 +174,23 @@ TEST_CASE("too much data in a task's last status is dropped, and the message say
   REQUIRE(updates.size() == 1);
   CHECK(updates[0].status.data == Bytes(data == "four" ? "four" : ""));
   CHECK(updates[0].status.message.empty() == (data == "four"));
+  CHECK(updates[0].status.state == (data == "four" ? TaskState::finished : TaskState::failed));
+}
+
+TEST_CASE("the largest data that an executor may report reaches the framework",
+          "[master][limits]") {
+  World world;
+  world.lead();
+  world.apply(RaiseFormat{.format = 8});
+  auto [agent, framework] = world.running();
+  TaskStatus status = World::status("t", TaskState::finished, 2);
+  status.data = Bytes(std::string(960 << 10, 'r'));
+  world.agent_says(agent, wire::AgentUpdate{FrameworkId("f"), status});
+  world.apply_all();
+  const auto updates = world.heard<wire::Update>(framework);
+  REQUIRE(updates.size() == 1);
+  CHECK(updates[0].status.state == TaskState::finished);
+  CHECK(updates[0].status.data.size() == status.data.size());
 }
 
 }  // namespace cluster::master::test
