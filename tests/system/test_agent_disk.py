@@ -1,9 +1,14 @@
-"""An agent on a disk that fills up runs its tasks once and recovers."""
+"""An agent on a disk that fills up runs its tasks once and recovers. Outputs survive a loss of power."""
+import fcntl
 import os
 import subprocess
+import sys
 
 from harness import PROGRAM, ClusterTest, kill_all, processes_of, until
 from namespaces import command, run_in_namespaces
+
+FS_IOC_SHUTDOWN = 0x8004587D
+WITHOUT_FLUSH = 2
 
 
 class AgentDiskTest(ClusterTest):
@@ -78,6 +83,40 @@ class AgentDiskTest(ClusterTest):
         os.remove(self.disk + "/others")
         until(lambda: self.cluster.job(job)["state"] == "succeeded", 60, "the job succeeds")
         self.assertEqual(self.runs("first"), 1)
+
+    def test_outputs_survive_a_power_loss(self) -> None:
+        image = self.cluster.base + "/image"
+        command("umount", self.disk)
+        self.addCleanup(os.unlink, image)
+        try:
+            command("truncate", "-s", "1G", image)
+            command("mkfs.ext4", "-qF", image)
+            command("mount", "-o", "loop", image, self.disk)
+        except (AssertionError, FileNotFoundError) as error:
+            command("mount", "-t", "tmpfs", "tmpfs", self.disk)
+            self.skipTest(f"this machine has no loop disk with ext4: {error}")
+        self.start_agent()
+        # Few files are synced one by one, and many together.
+        for count in 1, 100:
+            job = self.cluster.submit(f"""stage = [
+                {{ name = "make", shell = "mkdir -p a/b; for i in $(seq {count}); do seq 10 > a/b/$i; done", outputs = ["a/b"] }},
+                {{ name = "count", after = ["make"], shell = "cat inputs/make/a/b/* | wc -l > $CLUSTER_RESULT" }}]""")
+            self.cluster("wait", job, check=True)
+            disk = os.open(self.disk, os.O_RDONLY)
+            fcntl.ioctl(disk, FS_IOC_SHUTDOWN, WITHOUT_FLUSH.to_bytes(4, sys.byteorder))
+            os.close(disk)
+            self.agent.kill()
+            self.agent.wait()
+            kill_all(processes_of(self.disk))
+            until(lambda: subprocess.run(["umount", self.disk], capture_output=True, check=False).returncode == 0, 20,
+                  "the disk is unused")
+            command("mount", "-o", "loop", image, self.disk)
+            self.start_agent()
+
+            self.cluster("retry", job, "--stage", "count", "--wait", check=True)
+
+            self.assertEqual(self.cluster("result", job, "count").stdout.strip(), str(10 * count))
+            self.assertNotIn(f"{job}.make.0.2", [task["id"] for task in self.cluster.tasks(job)])
 
 
 if __name__ == "__main__":

@@ -70,7 +70,7 @@ class OutputMatcher {
   }
 
  private:
-  static constexpr std::size_t entries_max = 100'000;  // Other launches wait meanwhile.
+  static constexpr std::size_t entries_max = 100'000;
 
   // `directory` is empty or ends with a slash.
   void match(const std::string& directory, const std::string& pattern) {

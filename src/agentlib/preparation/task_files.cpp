@@ -25,8 +25,10 @@
 #include "agentlib/process/task_process.hpp"
 #include "agentlib/storage/external_storage.hpp"
 #include "agentlib/templates/template_files.hpp"
+#include "api/model/image_pins.hpp"
 #include "api/model/job.hpp"
 #include "api/model/lost_outputs.hpp"
+#include "api/model/task_digests.hpp"
 #include "base/files/confined_directory.hpp"
 #include "base/files/record_fields.hpp"
 #include "base/files/worker.hpp"
@@ -158,8 +160,13 @@ Result<PreparedTask> TaskFiles::prepare(PrepareRequest request, const PrepareCal
   const TaskSettings& settings = request.spec.settings;
   if (has_images(settings)) stages.begin("image");
   PreparedTask prepared{.order = request.order, .images = std::move(request.images)};
+  const bool has_earlier_images = !prepared.images.empty();  // Their digests were reported.
   if (auto got = get_images(settings, request.registry_secret, prepared.images, call); !got)
     return std::move(got).error();
+  if (!has_earlier_images) {
+    if (auto written = write_image_digests(request, prepared.images); !written)
+      return written.error();
+  }
   if (auto done = apply_image(request, prepared.images, call); !done) return done.error();
   if (!request.is_restart && !settings.downloads.empty()) {
     stages.begin("downloads");
@@ -217,6 +224,21 @@ Result<void> TaskFiles::get_images(const TaskSettings& settings, std::string_vie
     images.emplace(name, *std::move(got));
   }
   return {};
+}
+
+Result<void> TaskFiles::write_image_digests(const PrepareRequest& request,
+                                            const Images& images) const {
+  // The store of a host program need not accept names with digests.
+  if (!request.spec.job || options_.own_images) return {};
+  TaskDigests digests;
+  for (const std::string& name : unpinned_images(request.spec.settings, {})) {
+    const Image& image = images.at(name);
+    const auto published = images_->digest_in_use(name, image.layers, request.registry_secret);
+    digests.images[name] = published && !is_local_image(name) ? *published : image.digest;
+  }
+  if (digests.images.empty()) return {};
+  const int code = write_file(request.run, image_digests_file, encode(digests), {});
+  return code == 0 ? Result<void>() : system_error("write to " + request.run, code);
 }
 
 Result<void> TaskFiles::get_inputs(const PrepareRequest& request, const PrepareCall& call) {

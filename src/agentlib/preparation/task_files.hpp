@@ -48,6 +48,9 @@ struct TaskFilesOptions {
   AgentModules modules{};
 };
 
+// In the run directory of a job's task: the encoded `TaskDigests` of its images.
+inline constexpr const char* image_digests_file = "image_digests";
+
 // The images of a task and its containers, by their names. Keeps their layers.
 using Images = std::map<std::string, Image>;
 
@@ -104,6 +107,7 @@ class TaskFiles {
   // Adds the images that are not known yet.
   Result<void> get_images(const TaskSettings& settings, std::string_view registry_secret,
                           Images& images, const PrepareCall& call);
+  Result<void> write_image_digests(const PrepareRequest& request, const Images& images) const;
   // Carries out `image_volumes` and `image_check`.
   Result<void> apply_image(const PrepareRequest& request, Images& images, const PrepareCall& call);
   // Gets uploads and results from the masters.

@@ -105,6 +105,7 @@ void ProcessLauncher::begin(const TaskKey& key, Run& run, const Request& request
   if (auto met = check_task_modules(spec->settings, options_.files.modules); !met)
     return fail(key, run, "launch_failed", met.error().context);
   run.is_of_job = spec->job.has_value();
+  run.has_outputs = !spec->settings.outputs.empty();
   run.disk_bytes_max = disk_limit_of(*spec);
   run.volumes = volumes_with_sizes(*spec, options_.directory + "/volumes");
   run.written_volumes = written_volumes(spec->settings);

@@ -325,8 +325,7 @@ void ProcessLauncher::settle(const TaskKey& key, Run& run, WallTime ended_at) {
     blame_volumes(run, *recorded);
     for (const std::string& name : run.written_volumes)
       note_volume_use(options_.directory + "/volumes", name, recorded->at);
-    look_at_results(key, run, *recorded);
-    return end(key, run, std::move(*recorded));
+    return end_with_results(key, run, *std::move(recorded));
   }
   kill_leftovers(directory, sandbox_directory(options_.directory, key), run.cgroup);
   if (const auto mark = read_mark(directory, supervisor_file); mark && mark->boot != boot_id()) {
@@ -342,16 +341,36 @@ void ProcessLauncher::settle(const TaskKey& key, Run& run, WallTime ended_at) {
 
 // Adds what a task that has succeeded leaves for later stages, or says what is missing. The files
 // stay until the task is forgotten, so an agent that starts again finds the same.
-void ProcessLauncher::look_at_results(const TaskKey& key, const Run& run, TaskEnd& end) const {
-  if (end.exit != TaskExit{} || !end.reason.empty() || run.was_told_to_end) return;
-  if (run.is_of_job) add_result(sandbox_directory(options_.directory, key), end);
-  if (!end.reason.empty()) return;
-  const std::string directory = task_directory(options_.directory, key);
-  if (read_stage_outputs(directory).empty()) return;
-  std::string problem = with_file_access([&] { return check_stage_outputs(directory); });
-  if (problem.empty()) return;
-  end = {
-      .exit = end.exit, .reason = "outputs", .message = std::move(problem), .totals = end.totals};
+void ProcessLauncher::end_with_results(const TaskKey& key, Run& run, TaskEnd how) {
+  if (how.exit != TaskExit{} || !how.reason.empty() || run.was_told_to_end)
+    return end(key, run, std::move(how));
+  const std::string sandbox = sandbox_directory(options_.directory, key);
+  // The record of the exit may have survived a power loss that has emptied these files.
+  if (run.has_outputs || run.is_of_job) {
+    const auto mark = read_mark(run_directory(options_.directory, key), supervisor_file);
+    const auto has_result = [&] {
+      return ::access((sandbox + "/" + result_file).c_str(), F_OK) == 0;
+    };
+    if (mark && mark->boot != boot_id() && (run.has_outputs || with_file_access(has_result))) {
+      return end(key, run,
+                 {.reason = reason_machine_restarted,
+                  .message = "its machine was restarted before its results were stored"});
+    }
+  }
+  if (run.is_of_job) add_result(sandbox, how);
+  if (!how.reason.empty() || !run.has_outputs) return end(key, run, std::move(how));
+  run.phase = Phase::sealing;
+  run.preparation = ++last_preparation_;
+  run.preparer = start_worker([this, key, id = run.preparation,
+                               how = std::move(how)](const std::stop_token& cancel) mutable {
+    seal_outputs(task_directory(options_.directory, key), how, cancel);
+    loop_.give([this, key, id, how] {
+      const auto found = runs_.find(key);
+      if (found == runs_.end() || found->second.preparation != id) return;
+      found->second.preparer = {};
+      end(key, found->second, how);
+    });
+  });
 }
 
 // A program rarely says that it has failed because of a disk.
@@ -401,6 +420,10 @@ void ProcessLauncher::tell_start(const TaskKey& key, Run& run) {
           read_file(run_directory(options_.directory, key) + "/" + image_check_file)) {
     if (const auto stored = parse_task_settings(*text); stored && !stored->checks.empty())
       tell([key, check = stored->checks[0]](LaunchObserver& to) { to.on_image_check(key, check); });
+  }
+  if (run.is_of_job) {
+    if (auto text = read_file(run_directory(options_.directory, key) + "/" + image_digests_file))
+      tell([key, text = *std::move(text)](LaunchObserver& to) { to.on_task_images(key, text); });
   }
   tell([key](LaunchObserver& to) { to.on_task_started(key); });
 }

@@ -85,7 +85,7 @@ class ProcessLauncher final : public Launcher {
     bool ends_with_agent = false;
     std::uint32_t restarts = 0;  // How often it was restarted.
   };
-  enum class Phase { preparing, starting, running, ended };
+  enum class Phase { preparing, starting, running, sealing, ended };
   struct Preparation {  // The result of a task's preparation.
     std::uint64_t number = 0;
     Request request;
@@ -96,12 +96,13 @@ class ProcessLauncher final : public Launcher {
   struct Run {
     Phase phase = Phase::preparing;
     std::uint64_t preparation = 0;            // Identifies the result of `preparer`.
-    std::jthread preparer;                    // While `preparing`.
+    std::jthread preparer;                    // While `preparing` or `sealing`.
     Images images;                            // Keeps their layers, also for a restart.
     std::shared_ptr<const void> image_files;  // The same for a task of an earlier agent.
     bool is_of_job = false;                   // It may have a result.
-    bool starts_later = false;                // Its command may start long after its supervisor.
-    bool has_network = false;                 // Plugins connect it to a network of its own.
+    bool has_outputs = false;
+    bool starts_later = false;  // Its command may start long after its supervisor.
+    bool has_network = false;   // Plugins connect it to a network of its own.
     // The loop's token: while `starting`, of the supervisor's answer, and then of its process.
     std::uint64_t watch = 0;
     bool wants_terminate = false;
@@ -183,7 +184,7 @@ class ProcessLauncher final : public Launcher {
   void on_answer(const TaskKey& key, Run& run, std::optional<SupervisorAnswer> answer);
   void attach(const TaskKey& key, Run& run, const ProcessMark& supervisor);
   void settle(const TaskKey& key, Run& run, WallTime ended_at = {});
-  void look_at_results(const TaskKey& key, const Run& run, TaskEnd& end) const;
+  void end_with_results(const TaskKey& key, Run& run, TaskEnd how);
   void blame_volumes(const Run& run, TaskEnd& end) const;
   void tell_stages(const TaskKey& key, Run& run);
   void take_over_layer(const TaskKey&, const TaskSpec&);

@@ -111,6 +111,7 @@ void ProcessLauncher::recover(const TaskRow& row) {
     if (order && network) network->guard_earlier_task(options_.directory, row.key, *spec, *order);
     run.yields_memory = limits_of(*spec).yields_memory();
     run.is_of_job = spec->job.has_value();
+    run.has_outputs = !spec->settings.outputs.empty();
     run.disk_bytes_max = disk_limit_of(*spec);
     run.volumes = volumes_with_sizes(*spec, options_.directory + "/volumes");
     run.written_volumes = written_volumes(spec->settings);

@@ -1,8 +1,9 @@
 // The result of a task of a job: a short text that the task writes to the file CLUSTER_RESULT, and
-// that later stages get.
+// that later stages get. Its outputs are the files that they get (access/stage_outputs.hpp).
 #pragma once
 
 #include <cstddef>
+#include <stop_token>
 #include <string>
 
 #include "agentlib/model.hpp"
@@ -15,5 +16,9 @@ inline constexpr std::size_t result_size_max = 4096;
 
 // Adds its result to the end of a task that has succeeded. A task with a wrong result has failed.
 void add_result(const std::string& sandbox, TaskEnd& end);
+
+// Checks the outputs of a task that has succeeded, makes them durable, and adds their digest to its
+// end. `task` is its directory. This reads all of them, so it needs a thread of its own.
+void seal_outputs(const std::string& task, TaskEnd& end, const std::stop_token& cancel);
 
 }  // namespace cluster::agentlib

@@ -1,4 +1,5 @@
-// Gives the tasks of services the image digests that their versions pin (api/model/image_pins.hpp).
+// Gives tasks the image digests that their batch, or the version of their service, has pinned
+// (api/model/image_pins.hpp).
 #pragma once
 
 #include <cstdint>

@@ -7,6 +7,7 @@
 #include <mutex>
 
 #include "agentlib/preparation/task_files.hpp"
+#include "agentlib/process/task_process.hpp"
 #include "agentlib/process/task_result.hpp"
 #include "api/outputs/stage_copies.hpp"
 #include "api/wire/exec_messages.hpp"
@@ -188,6 +189,57 @@ TEST_CASE("the next agent finds what a task left that ended in between", "[agent
   CHECK(world.await_end("t") == TaskEnd{.exit = TaskExit{}, .data = "x\n"});
   CHECK(read_stage_outputs(task_directory(world.path(), key_of("t"))) ==
         std::vector<std::string>{"out"});
+}
+
+TEST_CASE("results that no agent has stored before a reboot are lost", "[agentlib][stages]") {
+  const bool has_outputs = GENERATE(false, true);
+  const TaskSpec spec = has_outputs ? job_task("t", "echo y > out", {"out"})
+                                    : job_task("t", "echo x > $CLUSTER_RESULT");
+  LauncherWorld world;
+  world.open();
+  world.launch(spec);
+  REQUIRE(world.await_end("t"));
+  world.close();
+  const std::string run = run_directory(world.path(), key_of("t"));
+  ProcessMark supervisor = read_mark(run, supervisor_file).value();
+  supervisor.boot = "an-earlier-boot";
+  REQUIRE(write_file(run, supervisor_file, encode(supervisor), {}) == 0);
+
+  world.open({known_row(spec)});
+
+  const auto end = world.await_end("t");
+  REQUIRE(end);
+  CHECK(end->reason == "machine_restarted");
+}
+
+TEST_CASE("the digest of outputs changes with what their readers get", "[agentlib][stages]") {
+  const auto [change, is_same] = GENERATE(table<const char*, bool>({
+      {"touch -d 2001-01-01 out/a", true},
+      {"mv out/a x; mv out/d y; mv y out/d; cp x out/a", true},
+      {"echo other > private; mkfifo out/pipe", true},
+      {"cp --sparse=never out/d/sparse x; mv x out/d/sparse", true},
+      {"echo 2 > out/a", false},
+      {"mv out/a out/b", false},
+      {"chmod +x out/a", false},
+      {"mkdir out/d/empty", false},
+      {"ln -sf d out/link", false},
+      {"truncate -s +1 out/d/sparse", false},
+      {"printf x | dd of=out/d/sparse bs=1 seek=2000000 conv=notrunc", false},
+  }));
+  INFO(change);
+  const std::string make =
+      "set -e; mkdir -p out/d; echo 1 > out/a; ln -s a out/link; truncate -s 3M out/d/sparse; ";
+  LauncherWorld world;
+  world.open();
+
+  world.launch(job_task("first", make, {"out"}));
+  world.launch(job_task("second", make + change, {"out"}));
+
+  const std::uint64_t first = world.await_end("first").value().outputs_digest;
+  const std::uint64_t second = world.await_end("second").value().outputs_digest;
+  REQUIRE(first != 0);
+  REQUIRE(second != 0);
+  CHECK((first == second) == is_same);
 }
 
 TEST_CASE("a task that is restarted does not keep its earlier result", "[agentlib][stages]") {

@@ -1,16 +1,23 @@
 // Tests lost outputs, failure hooks, and how long uploads are stored.
 #include "master/state/task_inputs.hpp"
 
+#include <random>
+
 #include "api/model/failure_hook.hpp"
+#include "api/model/format.hpp"
+#include "api/model/job_task_ids.hpp"
 #include "api/model/lost_outputs.hpp"
 #include "api/model/project.hpp"
 #include "api/model/schedule.hpp"
 #include "api/model/size_limits.hpp"
+#include "api/model/task_digests.hpp"
 #include "api/model/uploads.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/text/base64.hpp"
 #include "master/jobs/upload_collector.hpp"
+#include "master/state/digest.hpp"
+#include "master/state/resumption.hpp"
 #include "tests/unit/jobs/queued_time_limits.hpp"
 #include "tests/unit/jobs/world.hpp"
 
@@ -60,6 +67,21 @@ struct InputWorld : JobWorld {
         .at = wall};
     apply(EndTask{{jobs_framework(), status.task}, status});
   }
+  void succeed(const std::string& task, const TaskDigests& digests,
+               const std::string& result = "") {
+    const TaskStatus status{.task = TaskId(task),
+                            .state = TaskState::finished,
+                            .exit = TaskExit(),
+                            .at = wall,
+                            .data = Bytes(ByteView(result)),
+                            .digests = Bytes(encode(digests))};
+    apply(EndTask{{jobs_framework(), status.task}, status});
+    CHECK(state.digest() == registry::recompute_digest(state));
+  }
+  const JobRecord& job() const { return *state.find(JobId("j")); }
+  const TaskRecord& task(const std::string& id) const {
+    return *state.find(TaskKey{jobs_framework(), TaskId(id)});
+  }
   // Returns a job whose upload is stored, and takes `padding` more bytes.
   JobSpec uploaded(const std::string& id, std::size_t padding = 0,
                    const std::string& account = {}) {
@@ -94,6 +116,99 @@ struct InputWorld : JobWorld {
   std::string agent;
 };
 
+// Of the readers of stage a, the first has succeeded, the second runs, and the third has missed the
+// outputs. The task j.a.0.2 computes them again.
+struct RecomputingWorld : InputWorld {
+  explicit RecomputingWorld(std::uint64_t first_digest = 7, bool at_most_once = false)
+      : InputWorld(registry::format_of_safe_defaults) {
+    std::vector<StageSpec> stages{stage_of("a", 1), stage_of("b", 3)};
+    stages[1].settings.at_most_once = at_most_once;
+    submit_chain(stages);
+    succeed(launch().at(0), {.outputs = first_digest});
+    REQUIRE(launch().size() == 3);
+    finish("j.b.0.1");
+    miss("j.b.2.1", "j.a.0.1");
+    REQUIRE(launch() == Ids{"j.a.0.2"});
+  }
+};
+
+// Runs a random graph whose outputs are lost, and mostly differ when they are computed again.
+class ShufflingWorld : public InputWorld {
+ public:
+  explicit ShufflingWorld(unsigned seed)
+      : InputWorld(registry::format_of_safe_defaults), random_(seed) {
+    std::vector<StageSpec> stages;
+    for (std::uint32_t i = 0; i < 5; ++i) {
+      StageSpec stage = stage_of("s" + std::to_string(i), 1 + below(3));
+      stage.settings.outputs = {"file"};
+      stage.settings.gang = below(4) == 0;
+      if (!stage.settings.gang && below(3) == 0)
+        stage.settings.array = "1-" + std::to_string(stage.instances);
+      for (std::uint32_t before = 0; before < i; ++before) {
+        if (below(2) == 0) stage.after.push_back(stages[before].name);
+      }
+      stages.push_back(std::move(stage));
+    }
+    submit(job_of("j", JobKind::batch, std::move(stages)));
+  }
+
+  void step() {
+    if (below(10) == 0) {
+      lead();
+      set_free(agent, amount("cpus:1000;mem:100000"), all_needs());
+    }
+    pass(std::chrono::minutes(2));
+    place();
+    for (const TaskSpec& spec : placed()) {
+      REQUIRE(commit_launch(spec, agent));
+      running_.push_back(spec.id.value());
+      for (const StageFiles& files : spec.settings.files_from)
+        inputs_[spec.id.value()].push_back(files.task);
+    }
+    REQUIRE_FALSE(running_.empty());
+    std::swap(running_[below(running_.size())], running_.back());
+    const std::string id = running_.back();
+    running_.pop_back();
+    const Ids& sources = inputs_[id];
+    if (!sources.empty() && losses_ < 4 && below(3) == 0) {
+      ++losses_;
+      miss(id, sources[below(sources.size())]);
+    } else if (task(id).kill_requested && below(2) == 0) {
+      end(id, TaskState::killed);
+    } else {
+      succeed(id, {.outputs = contents_[id] = 2 + below(3)});
+    }
+  }
+
+  // Each task that counts must have read what the tasks that count have made.
+  void check_inputs() {
+    for (std::uint32_t stage = 0; stage < job().tasks.size(); ++stage) {
+      for (std::uint32_t index = 0; index < job().tasks[stage].size(); ++index) {
+        for (const std::string& source : inputs_[last_attempt(stage, index)]) {
+          const JobRef ref = parse_task_id(job().spec, source).value();
+          CHECK(contents_.at(source) == contents_.at(last_attempt(ref.stage, ref.index)));
+        }
+      }
+    }
+  }
+
+ private:
+  std::uint32_t below(std::size_t end) { return static_cast<std::uint32_t>(random_() % end); }
+  std::string last_attempt(std::uint32_t stage, std::uint32_t index) const {
+    return task_id_of(job().spec, {JobId("j"), stage, index, job().tasks[stage][index].attempt})
+        .value();
+  }
+
+  std::mt19937 random_;
+  Ids running_;
+  std::map<std::string, Ids> inputs_;
+  std::map<std::string, std::uint64_t> contents_;
+  int losses_ = 0;
+};
+
+const std::string first_image = "sha256:" + std::string(64, '1');
+const std::string second_image = "sha256:" + std::string(64, '2');
+
 }  // namespace
 
 TEST_CASE("outputs of a lost agent are computed again, and so are their inputs", "[jobs][inputs]") {
@@ -114,6 +229,123 @@ TEST_CASE("outputs of a lost agent are computed again, and so are their inputs",
   CHECK(world.run() == Ids{"j.b.0.3", "j.b.1.3"});
   CHECK(world.run() == Ids{"j.c.0.2"});
   CHECK(world.state_of("j") == JobState::succeeded);
+}
+
+TEST_CASE("readers keep their results if the new outputs are the same", "[jobs][inputs]") {
+  RecomputingWorld world;
+
+  world.succeed("j.a.0.2", {.outputs = 7});
+
+  world.finish("j.b.1.1");
+  CHECK(world.run() == Ids{"j.b.2.2"});
+  CHECK(world.state_of("j") == JobState::succeeded);
+}
+
+TEST_CASE("all readers run again unless the new outputs are known to be the same",
+          "[jobs][inputs]") {
+  const auto [before, after, result] = GENERATE(table<std::uint64_t, std::uint64_t, std::string>(
+      {{7, 8, ""}, {7, 7, "other"}, {0, 7, ""}, {7, 0, ""}, {0, 0, ""}}));
+  RecomputingWorld world(before);
+
+  world.succeed("j.a.0.2", {.outputs = after}, result);
+
+  CHECK(world.task("j.b.1.1").kill_requested);
+  world.finish("j.b.1.1");  // It has overtaken its kill.
+  CHECK(world.run() == Ids{"j.b.0.2", "j.b.1.2", "j.b.2.2"});
+  CHECK(world.state_of("j") == JobState::succeeded);
+}
+
+TEST_CASE("other outputs fail a job whose readers must not run again", "[jobs][inputs]") {
+  RecomputingWorld world(7, true);
+
+  for (Ids ids{"j.a.0.2"}; !ids.empty(); ids = world.launch())
+    world.succeed(ids.at(0), {.outputs = 8});
+  world.finish("j.b.1.1");
+
+  CHECK(world.state_of("j") == JobState::failed);
+  CHECK_THAT(world.job().message, Catch::Contains("stage b depends on those and has at_most_once"));
+}
+
+TEST_CASE("a retry mixes no outputs that were computed again during a stop", "[jobs][inputs]") {
+  RecomputingWorld world;
+  world.apply(StopJob{JobId("j"), "enough", world.wall});
+  world.succeed("j.a.0.2", {.outputs = 8});
+  world.finish("j.b.1.1");
+
+  world.apply(RetryJob{.job = JobId("j"), .stage = "", .at = world.wall});
+
+  CHECK(world.run() == Ids{"j.a.0.3"});
+  CHECK(world.run() == Ids{"j.b.0.2", "j.b.1.2", "j.b.2.2"});
+}
+
+TEST_CASE("a lost reader of outdated outputs is not resumed", "[jobs][inputs]") {
+  RecomputingWorld world;
+  world.replace_agent();
+  REQUIRE(registry::is_resumable(world.state, world.task("j.b.1.1")));
+
+  world.succeed(world.launch().at(0), {.outputs = 8});
+
+  CHECK_FALSE(registry::is_resumable(world.state, world.task("j.b.1.1")));
+}
+
+TEST_CASE("another result decides conditions again, and repeats no clean-up", "[jobs][inputs]") {
+  InputWorld world(registry::format_of_safe_defaults);
+  std::vector<StageSpec> stages{stage_of("a", 1), stage_of("b", 1), stage_of("c", 1)};
+  stages[0].settings.outputs = {"file"};
+  stages[1].after = stages[2].after = {"a"};
+  const bool is_cleanup = GENERATE(false, true);
+  if (is_cleanup) stages[2].settings.when = StageCondition::ended;
+  if (!is_cleanup) stages[2].settings.run_if = {{"a", "yes"}};
+  world.submit(job_of("j", JobKind::batch, stages));
+  world.succeed(world.launch().at(0), {.outputs = 7}, "no");
+  REQUIRE(world.launch().size() == (is_cleanup ? 2 : 1));
+  if (is_cleanup) world.finish("j.c.0.1");
+  world.miss("j.b.0.1", "j.a.0.1");
+
+  Ids ids = world.launch();
+  for (; ids.size() == 1; ids = world.launch()) world.succeed(ids[0], {.outputs = 7}, "yes");
+
+  CHECK(ids == (is_cleanup ? Ids{} : Ids{"j.b.0.2", "j.c.0.1"}));
+  CHECK(world.state_of("j") == (is_cleanup ? JobState::failed : JobState::active));
+}
+
+TEST_CASE("a job that succeeds has seen one version of each output", "[jobs][inputs]") {
+  for (unsigned seed = 1; seed <= 300; ++seed) {
+    INFO("seed " << seed);
+    ShufflingWorld world(seed);
+
+    while (!is_terminal(world.state_of("j"))) world.step();
+
+    REQUIRE(world.state_of("j") == JobState::succeeded);
+    world.check_inputs();
+  }
+}
+
+TEST_CASE("all tasks of a batch run the image that has started first", "[jobs][inputs]") {
+  InputWorld world(registry::format_of_safe_defaults);
+  StageSpec stage = stage_of("a", 3);
+  stage.settings.image = "app:1";
+  stage.settings.at_most_once = GENERATE(false, true);
+  if (stage.settings.at_most_once) stage.attempts_max = 1;
+  world.submit_chain({stage});
+  REQUIRE(world.launch().size() == 3);
+
+  world.apply(ReportImages{TaskId("j.a.0.1"), {{"app:1", first_image}}});
+  world.apply(ReportImages{TaskId("j.a.1.1"), {{"app:1", second_image}}});
+  CHECK(world.task("j.a.1.1").kill_requested != stage.settings.at_most_once);
+  world.succeed("j.a.0.1", {.images = {{"app:1", first_image}}});
+  world.succeed("j.a.1.1", {.images = {{"app:1", second_image}}});
+  world.succeed("j.a.2.1", {.images = {{"app:1", second_image}}});  // It has sent no report.
+  if (stage.settings.at_most_once) {
+    REQUIRE(world.state_of("j") == JobState::failed);
+    world.apply(RetryJob{.job = JobId("j"), .stage = "", .at = world.wall});
+  }
+
+  world.pass(std::chrono::minutes(1));
+  world.place();
+  const std::vector<TaskSpec> again = world.placed();
+  REQUIRE(again.size() == 2);
+  for (const TaskSpec& task : again) CHECK(task.settings.image == "app:1@" + first_image);
 }
 
 TEST_CASE("the clean-up of a stopped job never repeats its work", "[jobs][inputs]") {
