@@ -87,14 +87,23 @@ class RetriesTest(team_cluster.TeamTest):
         self.assertIn("running_max 0 instead of 1", notes)
         self.assertEqual(self.results(job), {"x": "friday"})
 
-    def test_a_retry_after_a_clean_up_warns_unless_it_repeats_the_set_up(self):
-        stages = [{"name": "lock", "shell": "true"}, {"name": "work", "after": ["lock"], "shell": "false"},
+    def test_a_retry_after_a_clean_up_must_name_a_stage(self) -> None:
+        stages = [{"name": "lock", "shell": "true"},
+                  {"name": "work", "after": ["lock"], "shell": "test $CLUSTER_ATTEMPT = 3"},
                   {"name": "unlock", "after": ["work"], "when": "ended", "shell": "true"}]
         job = self.submit(json.dumps({"name": "locked", "stage": [SMALL | stage for stage in stages]}))
         self.ended(job)
-        self.assertIn("the clean-up unlock has run, and the stages up to lock", self.alice("retry", job).stderr)
+        for options in [], ["--only", "work"], ["--mem", "48"]:
+            refused = self.alice("retry", job, *options, check=False)
+            self.assertEqual(refused.returncode, 1)
+            self.assertIn("the clean-up unlock has run", refused.stderr)
+
+        self.alice("retry", job, "--stage", "unlock")
         self.ended(job)
-        self.assertNotIn("clean-up", self.alice("retry", job, "--stage", "lock").stderr)
+        self.alice("retry", job, "--stage", "lock", "--wait")
+
+        attempts = [row["id"].split(".")[1] for row in self.alice.json("tasks", "--job", job)]
+        self.assertEqual([attempts.count(name) for name in ("lock", "work", "unlock")], [2, 3, 3])
 
     def test_a_batch_is_held_throttled_and_resumed(self):
         job = self.submit({"name": "paced", "array": "1-4", "running_max": 1, "shell": "exec sleep 600"})

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cctype>
 #include <memory>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -130,9 +129,11 @@ Result<void> check_kept_parameters(const JobSpec& stored, const JobSpec& file,
 }
 
 // A file also replaces what `retry --mem` and `jobs throttle` have set.
-void note_changed_sizes(const JobSpec& before, const JobSpec& now) {
-  for (std::size_t i = 0; i < now.stages.size(); ++i) {
-    const StageSpec &was = before.stages[i], &is = now.stages[i];
+void note_changed_sizes(const Client& client, const JobInfo& before) {
+  const auto now = client.job(before.id).get();
+  if (!now || !now->spec || !before.spec || now->stages.size() != before.stages.size()) return;
+  for (std::size_t i = 0; i < now->spec->stages.size(); ++i) {
+    const StageSpec &was = before.spec->stages[i], &is = now->spec->stages[i];
     if (is.resources != was.resources) {
       complain(fmt::format("stage {} now has {} instead of {}", is.name, is.resources.to_string(),
                            was.resources.to_string()));
@@ -142,36 +143,6 @@ void note_changed_sizes(const JobSpec& before, const JobSpec& now) {
                            is.settings.running_max, was.settings.running_max));
     }
   }
-}
-
-// Warns if work runs again without an earlier stage, whose effect a clean-up may have undone.
-void warn_of_past_cleanup(const JobInfo& before, const JobInfo& now, const JobSpec& spec) {
-  std::string cleanup;
-  std::set<std::string> kept, needed;
-  for (std::size_t i = 0; i < now.stages.size(); ++i) {
-    const StageSpec& stage = spec.stages[i];
-    const StageInfo& was = before.stages[i];
-    if (now.stages[i].ended_at == was.ended_at) {
-      if (was.outcome == StageOutcome::succeeded) kept.insert(stage.name);
-    } else if (stage.settings.when == StageCondition::ended) {
-      if (was.began_at != WallTime()) cleanup = stage.name;
-    } else if (stage.settings.when != StageCondition::failed) {
-      needed.insert(stage.after.begin(), stage.after.end());
-    }
-  }
-  const auto setup = std::ranges::find_first_of(kept, needed);
-  if (cleanup.empty() || setup == kept.end()) return;
-  complain(
-      fmt::format("warning: the clean-up {} has run, and the stages up to {} do not run again; if "
-                  "it has undone one of them, kill the job and name that one with `retry --stage`",
-                  cleanup, *setup));
-}
-
-void note_effects_of_retry(const Client& client, const JobInfo& before, bool has_file) {
-  const auto now = client.job(before.id).get();
-  if (!now || !now->spec || !before.spec || now->stages.size() != before.stages.size()) return;
-  if (has_file) note_changed_sizes(*before.spec, *now->spec);
-  warn_of_past_cleanup(before, *now, *now->spec);
 }
 
 void offer_followers(const Client& client, const JobHandle& job) {
@@ -210,8 +181,7 @@ int cmd_retry(const RetryOptions& options) {
   }
   const auto job = retry_if_needed(**client, options, *rerun);
   if (!job) return fail(job.error());
-  if (before && before->id == job->id)
-    note_effects_of_retry(**client, *before, rerun->spec.has_value());
+  if (before && before->id == job->id && rerun->spec) note_changed_sizes(**client, *before);
   if (!options.followers) offer_followers(**client, *job);
   const int code = options.followers ? revive_followers(**client, *job) : 0;
   return std::max(code, report_job(**client, *job, options.wait, options.json));

@@ -3,7 +3,9 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "api/model/job_graph.hpp"
 #include "api/wire/task_messages.hpp"
 #include "cluster/text.hpp"
 #include "master/operator/requests/deploy_requests.hpp"
@@ -17,7 +19,16 @@ namespace cluster::operators {
 namespace {
 
 // If it returns false, it has failed the request.
-bool may_run_batch_again(const Call& call, const JobRecord& job, const JobSpec& spec) {
+bool may_run_batch_again(const Call& call, const JobRecord& job, const JobSpec& spec,
+                         const std::string& named_stage) {
+  if (const StageSpec* cleanup = named_stage.empty() ? cleanup_before_retry(job) : nullptr) {
+    call.fail(Errc::invalid_argument,
+              "the clean-up " + cleanup->name +
+                  " has run, and may have undone stages that would not run again; name the first "
+                  "stage that it has undone with --stage, or --stage " +
+                  cleanup->name + " if there is none");
+    return false;
+  }
   if (auto stored = registry::check_uploads(call.state, spec); !stored) {
     call.fail(std::move(stored).error());
     return false;
@@ -40,7 +51,7 @@ void started_jobs(const ClusterState& state, const wire::RetryJobRequest& reques
 void retry_job(const Call& call, const wire::RetryJobRequest& retry) {
   const JobRecord* job = call.state.find(retry.job);
   if (job == nullptr) return call.reply(no_job(retry.job));
-  if (!may_run_batch_again(call, *job, job->spec)) return;
+  if (!may_run_batch_again(call, *job, job->spec, retry.stage)) return;
   call.propose("retry job " + retry.job.value(),
                RetryJob{.job = retry.job, .stage = retry.stage, .at = call.at.wall});
 }
@@ -113,7 +124,7 @@ void rerun_job(const Call& call, const wire::RerunJobRequest& rerun) {
     const auto taken = services::problem_of_job_claims(call.state, *rerun.spec);
     if (!taken.empty()) return call.fail(taken.as(Errc::already_exists));
   }
-  if (!may_run_batch_again(call, *job, rerun.spec ? *rerun.spec : job->spec)) return;
+  if (!may_run_batch_again(call, *job, rerun.spec ? *rerun.spec : job->spec, rerun.stage)) return;
   call.propose(audit_text_of_rerun(job->spec, rerun),
                RerunJob{rerun.job, rerun.stage, rerun.chosen, rerun.spec, call.at.wall});
 }
