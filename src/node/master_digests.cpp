@@ -1,6 +1,5 @@
 #include "node/master_digests.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 #include <vector>
@@ -12,7 +11,7 @@
 namespace cluster::node {
 namespace {
 
-constexpr Duration new_format_wait_max = std::chrono::seconds(3);
+constexpr Duration new_format_wait_max = std::chrono::seconds(2);
 constexpr Duration new_format_interval = std::chrono::milliseconds(5);
 
 Result<std::string> difference_of(SnapshotReader& here, SnapshotReader& there) {
@@ -33,22 +32,21 @@ MasterDigests::MasterDigests(runtime::Host& host, Log& log, registry::RegistryDr
       version_(std::move(options.version)),
       logger_(host.logger().with_part("registry")),
       watch_(host, log,
-             {.interval = options.interval,
+             {.interval =
+                  options.interval > Duration() ? options.interval : MasterDigestOptions().interval,
               .directory = std::move(options.directory),
               .replica = "master",
               // After an upgrade, comparisons are also how masters agree on the newer format.
               .has_news =
-                  [&registry](Position since) {
+                  [&registry, compares = options.interval > Duration()](Position since) {
+                    if (!compares) return registry.state().format() == registry::format_first;
                     return registry.last_change() > since ||
                            registry.state().format() < registry::format_newest();
                   },
               .is_urgent =
                   [&registry] { return registry.state().format() < registry::format_newest(); },
               .difference = difference_of}),
-      expected_until_(options.interval > Duration() &&
-                              registry::format_newest() > registry::format_first
-                          ? Time::max()
-                          : Time::min()),
+      has_old_member_(registry::format_newest() == registry::format_first),
       alarm_(host.make_alarm([this] { release_waiting(); })) {
   registry_.on_note([this](Position at, const registry::DigestNote& note) { on_note(at, note); });
 }
@@ -56,17 +54,19 @@ MasterDigests::MasterDigests(runtime::Host& host, Log& log, registry::RegistryDr
 MasterDigests::~MasterDigests() { registry_.on_note(nullptr); }
 
 bool MasterDigests::expects_new_format() const {
-  return registry_.state().format() == registry::format_first && host_.now() < expected_until_;
+  return registry_.state().format() == registry::format_first && !has_old_member_;
 }
 
 void MasterDigests::after_new_format(Callback then) {
-  expected_until_ = std::min(expected_until_, host_.now() + new_format_wait_max);
   waiting_.push_back(std::move(then));
-  if (waiting_.size() == 1) alarm_->set(host_.now());
+  if (waiting_.size() > 1) return;
+  wait_ends_ = host_.now() + new_format_wait_max;
+  alarm_->set(host_.now());
 }
 
 void MasterDigests::release_waiting() {
-  if (expects_new_format()) return alarm_->set(host_.now() + new_format_interval);
+  if (expects_new_format() && host_.now() < wait_ends_)
+    return alarm_->set(host_.now() + new_format_interval);
   for (Callback& then : std::exchange(waiting_, {})) then();
 }
 
@@ -90,7 +90,7 @@ void MasterDigests::raise_format() {
     if (member.role != MemberRole::witness && member.has_joined) keepers.push_back(member.id);
   }
   const auto agreed = formats_.agreed(keepers);
-  if (agreed == registry::format_first) expected_until_ = Time::min();
+  if (agreed == registry::format_first) has_old_member_ = true;
   if (!agreed || *agreed <= registry_.state().format()) return;
   // Proposes only once. If the command is lost, the next comparison repeats it.
   formats_.begin({});

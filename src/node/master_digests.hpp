@@ -17,7 +17,7 @@
 namespace cluster::node {
 
 struct MasterDigestOptions {
-  // 0: this master never starts a comparison, but takes part.
+  // 0: this master takes part in comparisons, but starts them only to leave the first format.
   Duration interval = std::chrono::seconds(60);
   std::string directory;  // Differences are written here.
   std::string version;    // The version of this program.
@@ -33,7 +33,7 @@ class MasterDigests {
 
   registry::DigestWatch& watch() { return watch_; }
 
-  // True while the state has its first format and the members are likely to agree on a newer one.
+  // True while the state has its first format, unless a member is known to read no other.
   bool expects_new_format() const;
   // Calls back when that is over: after a few seconds at most, because a member may be down.
   void after_new_format(Callback);
@@ -50,7 +50,8 @@ class MasterDigests {
   const Logger logger_;
   registry::FormatAgreement formats_;
   registry::DigestWatch watch_;
-  Time expected_until_;
+  bool has_old_member_;
+  Time wait_ends_{};
   std::vector<Callback> waiting_;
   std::unique_ptr<runtime::Alarm> alarm_;
 };

@@ -188,9 +188,14 @@ void Service::handle(Request request, Reply reply) {
     if (!core || !requests_) return reply(wire::AdminRedirect{parts_.master.leader()});
     if (handover_.is_expected()) return reply(wire::AdminRedirect{});
     // A job is valid in every format, but the first one would drop its results.
-    if (request.body.is<wire::SubmitJobRequest>() && parts_.expects_new_format())
-      return parts_.after_new_format(
-          lifeline_.guard([this, request, reply] { handle(request, reply); }));
+    if (request.body.is<wire::SubmitJobRequest>() && parts_.expects_new_format()) {
+      return parts_.after_new_format(lifeline_.guard([this, request, reply] {
+        if (!parts_.expects_new_format()) return handle(request, reply);
+        reply(wire::Failure{{Errc::overloaded,
+                             "a new cluster takes jobs once all its masters have agreed on the "
+                             "format of their state; start those that are down, or remove them"}});
+      }));
+    }
     const Caller sender = request.caller;
     const auto caller = parts_.master.identify(sender);
     if (caller && requests_->replay(request, *caller, reply)) return;

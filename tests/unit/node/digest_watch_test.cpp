@@ -51,6 +51,11 @@ class Masters {
   Result<Answer> ask(wire::AdminBody question) {
     return admin::expect<Answer>(client_->ask(std::move(question), patience).get());
   }
+  void stop(std::size_t i) { nodes_[i].reset(); }
+  void restart(std::size_t i) { start(i, RegistryLimits{}); }
+  Result<wire::Done> submit(const JobSpec& job, Duration timeout) {
+    return admin::expect<wire::Done>(client_->ask(wire::SubmitJobRequest{job}, timeout).get());
+  }
   // Makes the first master lead, because the test's requests must not go to the one that differs.
   void let_first_lead() {
     for (auto end = std::chrono::steady_clock::now() + patience;
@@ -152,6 +157,26 @@ TEST_CASE("masters that all read the newest format come to have it", "[node][for
     CHECK(cluster.metric(i, "cluster_registry_format_newest") == registry::format_newest());
   }
   cluster.end_job("one");
+}
+
+TEST_CASE("a new cluster takes no batch before it can keep its results", "[node][format]") {
+  Masters cluster{RegistryLimits{}};
+  cluster.stop(2);  // Before the first election.
+  cluster.let_first_lead();
+  StageSpec stage{.name = "s"};
+  stage.command.argv = {"true"};
+  stage.resources.set("cpus", Scalar::whole(1));
+  const JobSpec job{.id = JobId("j"), .name = "j", .kind = JobKind::batch, .stages = {stage}};
+
+  const auto early = cluster.submit(job, seconds(6));
+  REQUIRE_FALSE(early);
+  CHECK_THAT(early.error().context, Contains("all its masters have agreed"));
+  cluster.restart(2);
+
+  REQUIRE(cluster.submit(job, patience));
+  const auto stored = cluster.ask<wire::JobAnswer>(wire::GetJob{.job = job.id});
+  REQUIRE(stored);
+  CHECK(stored->job.stages.size() == 1);
 }
 
 TEST_CASE(
