@@ -45,8 +45,8 @@ class ComposeUpdatesTest(ImageServicesCase):
         return [{"0": True, "1": False}[code] for name in names
                 for code in self.shell(f"{project}~{name}", "test -d /new; echo $?")]
 
-    def deploy_again(self, project, *options):
-        return self.cluster("deploy", f"{self.cluster.base}/{project}", *options, check=True)
+    def deploy_again(self, project, *options, check=True):
+        return self.cluster("deploy", f"{self.cluster.base}/{project}", *options, check=check)
 
     def test_a_moved_tag_is_used_only_on_request_and_then_by_all(self):
         plain = {"image": self.image("moving")}
@@ -121,7 +121,10 @@ class ComposeUpdatesTest(ImageServicesCase):
         self.registry.is_down = True
         self.addCleanup(setattr, self.registry, "is_down", False)
 
-        self.assertIn("the tag keeps its digest", self.deploy_again("outage", "--pull").stderr)
+        pulled = self.deploy_again("outage", "--pull", check=False)
+        self.assertEqual(1, pulled.returncode)
+        self.assertRegex(pulled.stderr, "web: cannot look up.*--force to keep the present image")
+        self.assertIn("the tag keeps its digest", self.deploy_again("outage", "--pull", "--force").stderr)
         done = self.deploy("outage", {"web": {"image": self.image("next")}}, check=False)
 
         self.assertEqual(1, done.returncode)

@@ -104,10 +104,12 @@ class ImagePinsTest(ClusterTest):
         self.addCleanup(self.registry.shutdown)
         self.addCleanup(self.registry.answers.set)
 
-    def deploy(self, name, *options):
+    def deploy(self, name, *options, code=0):
         text = (f'name = "{name}"\nkind = "service"\nimage = "{self.registry.image}"\nshell = "{SCRIPT}"\n'
                 'kill_grace = "0s"\ndeployment = { healthy_for = "0s" }\n')
-        return self.cluster("deploy", *options, "-", input=text, check=True).stderr
+        done = self.cluster("deploy", *options, "-", input=text)
+        self.assertEqual(done.returncode, code, done.stderr)
+        return done.stderr
 
     def expect(self, name, *texts):
         def outputs():
@@ -150,13 +152,49 @@ class ImagePinsTest(ClusterTest):
         self.assertEqual(self.digests("web"), [one, one, two])
 
         del self.registry.contents["stable"]
-        self.assertIn("cannot look up the image", self.deploy("web"))
+        self.assertIn("cannot look up the image", self.deploy("web", code=1))
+        self.assertIn("cannot look up the image", self.deploy("web", "--force"))
         self.assertIn("cannot look up the image", self.cluster("why", "web").stdout)
         self.registry.answers.clear()
         self.cluster("rollback", "--wait", "web", check=True)
         self.expect("web", "one")
         [task] = self.cluster.json("tasks", "web", "--open")
         self.assertIn(one, self.cluster("task", task["id"]).stdout)
+
+    def test_a_moved_tag_is_not_deployed_while_its_registry_is_silent(self) -> None:
+        one = self.registry.push("one")
+        self.deploy("paused", "--wait")
+        self.registry.push("two")
+        self.registry.answers.clear()
+
+        self.assertIn("--force", self.deploy("paused", "--wait", code=1))
+
+        self.assertEqual(self.digests("paused"), [one])
+
+    def test_a_batch_keeps_its_first_image_on_all_agents_and_in_retries(self) -> None:
+        def only_on(agent: str, other: str) -> None:
+            self.cluster("agents", "reactivate", agent, check=True)
+            self.cluster("agents", "deactivate", other, check=True)
+
+        for agent in "agent-1", "agent-2":
+            self.addCleanup(self.cluster, "agents", "reactivate", agent)
+        text = json.dumps({"name": "sweep", "image": self.registry.image, "array": "0-1", "running_max": 1, "attempts": 1,
+                           "shell": "read text < /version; echo $text > $CLUSTER_RESULT; "
+                                    "test $CLUSTER_INDEX.$CLUSTER_ATTEMPT != 1.1"})
+        self.registry.push("one")
+        only_on("agent-1", "agent-2")
+        self.assertEqual(self.cluster("submit", "--wait", "-", input=text).returncode, 1)
+
+        self.registry.push("two")
+        only_on("agent-2", "agent-1")
+        self.cluster("retry", "sweep", "--wait", check=True)
+        self.assertEqual(re.findall("one|two", self.cluster("result", "sweep", check=True).stdout), ["one", "one"])
+
+        # The agent that has pulled the tag needs no registry for its digest.
+        self.registry.is_down = True
+        only_on("agent-1", "agent-2")
+        self.cluster("retry", "sweep", "--stage", "main", "--wait", check=True)
+        self.assertEqual(re.findall("one|two", self.cluster("result", "sweep", check=True).stdout), ["one", "one"])
 
     def test_a_stuck_pull_is_reported_and_its_image_is_pinned_later(self):
         one = self.registry.push("one")

@@ -148,7 +148,7 @@ void add_deploy(CliCommand program) {
       .required();
   add_parameters(command, options->parameters);
   command.flag("--force", options->change.force,
-               "Stop running instances even for a version that does not fit");
+               "Deploy even a version that does not fit, or whose tag cannot be looked up");
   command.flag("--check", options->check, "Only check the files; needs no cluster");
   command.wait(options->wait,
                "Show progress until all instances are ready; the default for applications");

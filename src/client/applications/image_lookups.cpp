@@ -121,7 +121,12 @@ Result<void> look_up_tags(ApplicationRun& run) {
     } else if (one.stops_service) {
       problems.push_back({Errc::failed, text + "; try again, or use --force if agents can get it"});
     } else if (one.is_shared && !run.tags[one.tag].digest.empty()) {
-      run.warn(one.job->name, one.problem + "; the tag keeps its digest");
+      if (run.options.force) {
+        run.warn(one.job->name, one.problem + "; the tag keeps its digest");
+      } else {
+        problems.push_back(
+            {Errc::failed, text + "; try again, or use --force to keep the present image"});
+      }
     }
   }
   return join_problems(problems);

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/image_pins.hpp"
 #include "base/reasons/reasons.hpp"
 #include "master/controllers/services/move_requests.hpp"
 #include "master/controllers/services/plans/plan.hpp"
@@ -253,6 +254,29 @@ void started_jobs(const ClusterState& state, const wire::ChangeServiceRequest& r
   }
 }
 
+// True if the version keeps a digest only because its tag could not be looked up.
+bool keeps_unchecked_image(const ServiceRecord& service, const wire::DeployRequest& deploy) {
+  const ServiceVersion* version =
+      find_version(service, is_deploying(service) ? service.deployment->to : service.current);
+  if (version == nullptr || deploy.image_problem.empty()) return false;
+  return std::ranges::any_of(version->images, [&](const auto& pin) {
+    const auto found = deploy.images.find(pin.first);
+    return is_digest(pin.second) && found != deploy.images.end() && found->second.empty();
+  });
+}
+
+Result<ChangedService> deploy_checked(const ClusterState& state, const ServiceRecord* known,
+                                      const wire::DeployRequest& deploy,
+                                      const services::ChangeOrigin& origin) {
+  auto changed = services::deploy(state, known, deploy, origin);
+  if (!changed || deploy.is_forced || !keeps_unchecked_image(changed->record, deploy))
+    return changed;
+  std::string problem = deploy.image_problem;  // The text comes from a registry.
+  std::ranges::replace_if(
+      problem, [](char c) { return c < ' ' || c > '~'; }, ' ');
+  return Error{Errc::failed, problem + "; try again, or use --force to keep the present image"};
+}
+
 }  // namespace
 
 void deploy_service(const Call& call, const wire::DeployRequest& deploy) {
@@ -261,7 +285,7 @@ void deploy_service(const Call& call, const wire::DeployRequest& deploy) {
       document_of_service(deploy.job.name), "deploy " + deploy.job.name,
       make_document(call, deploy, deploy.job.name,
                     [&state = call.state, deploy, origin](const ServiceRecord* known) {
-                      return services::deploy(state, known, deploy, origin);
+                      return deploy_checked(state, known, deploy, origin);
                     }));
 }
 
