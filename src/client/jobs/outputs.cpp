@@ -8,6 +8,7 @@
 #include <stop_token>
 #include <utility>
 
+#include "api/model/pool.hpp"
 #include "api/wire/access_messages.hpp"
 #include "api/wire/exec_messages.hpp"
 #include "api/wire/resource_messages.hpp"
@@ -171,6 +172,40 @@ JobRecord with_reachable_outputs(JobRecord job, const wire::AgentRows& agents) {
   return job;
 }
 
+// Returns the downloaded stages whose outputs keep the machine of a pool.
+NoteDownload download_to_note(const JobRecord& job, const wire::AgentRows& agents,
+                              const std::vector<StageDownload>& downloads) {
+  std::set<AgentId> of_pools;
+  for (const wire::AgentRow& row : agents.rows) {
+    if (row.record.attributes.contains(pool_machine_attribute)) of_pools.insert(row.record.id);
+  }
+  NoteDownload note{.job = job.spec.id};
+  for (std::uint32_t i = 0; i < job.stages.size() && !of_pools.empty(); ++i) {
+    const auto is_in_pool = [&](const JobTask& task) {
+      return of_pools.contains(task.output->agent);
+    };
+    if (job.stages[i].outcome == StageRecord::Outcome::succeeded && !job.stages[i].is_downloaded &&
+        std::ranges::any_of(job.tasks[i], is_in_pool) &&
+        std::ranges::count(downloads, job.spec.stages[i].name, &StageDownload::stage) > 0)
+      note.stages.push_back({.stage = i, .ended_at = job.stages[i].ended_at});
+  }
+  return note;
+}
+
+// Fails only if the files cannot be stored. If the masters refuse the note, the machine stays.
+Op<void> note_download(Call call, NoteDownload note, std::string directory) {
+  if (note.stages.empty()) co_return Result<void>();
+  const wire::NoteDownloadRequest request{std::move(note)};
+  const auto is_known = co_await masters_know(call, request);
+  if (!is_known || !*is_known) co_return Result<void>();
+  const std::function<Result<void>()> sync = [&] { return transfers::sync_downloads(directory); };
+  const auto synced = co_await call.blocking(sync);
+  if (!synced) co_return synced;
+  const auto noted = co_await call.change<void>(request, ChangeOptions());
+  static_cast<void>(noted);
+  co_return Result<void>();
+}
+
 Op<std::vector<StageDownload>> download_job_outputs(Call call, std::string name,
                                                     std::string directory, OutputsOptions options) {
   auto job = co_await find_job_to_read(call, name, options.stage);
@@ -188,7 +223,12 @@ Op<std::vector<StageDownload>> download_job_outputs(Call call, std::string name,
     const auto done = co_await call.blocking(download);
     if (auto ended = call.ended()) co_return *ended;
     const auto is_missing = [](const StageDownload& one) { return !one.problem.empty(); };
-    if (done && std::ranges::none_of(stages, is_missing)) co_return stages;
+    if (done && std::ranges::none_of(stages, is_missing)) {
+      const auto noted =
+          co_await note_download(call, download_to_note(*job, *rows, stages), directory);
+      if (!noted) co_return noted.error();
+      co_return stages;
+    }
     // An agent may have left during the download.
     auto latest = co_await find_whole_job(call, job->spec.id.value());
     if (!latest || !have_outputs_moved(*job, *latest)) {

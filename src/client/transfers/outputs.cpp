@@ -1,7 +1,9 @@
 #include "client/transfers/outputs.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -180,6 +182,12 @@ std::vector<std::string> directories_of_inputs(const std::vector<std::string>& i
     names.push_back(std::move(name));
   }
   return names;
+}
+
+Result<void> sync_downloads(const std::string& directory) {
+  const agentlib::OwnedFile file(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (file && ::syncfs(file.get()) == 0) return {};
+  return agentlib::system_error("sync " + directory, errno);
 }
 
 }  // namespace cluster::transfers

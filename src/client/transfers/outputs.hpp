@@ -40,4 +40,7 @@ Result<std::size_t> download_outputs(const OutputAgents&, const JobRecord&, std:
 // characters are percent-encoded, and "~INDEX" ends a name that is empty, cut or taken.
 std::vector<std::string> directories_of_inputs(const std::vector<std::string>& inputs);
 
+// Returns once a crash of this machine cannot lose what was downloaded to the directory.
+Result<void> sync_downloads(const std::string& directory);
+
 }  // namespace cluster::transfers

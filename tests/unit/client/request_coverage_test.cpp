@@ -2,6 +2,7 @@
 // For a new request, add its call here.
 #include <set>
 
+#include "api/model/pool.hpp"
 #include "api/wire/admin_messages.hpp"
 #include "base/task/task_needs.hpp"
 #include "cluster/key_registry.hpp"
@@ -240,6 +241,24 @@ void call_for_restores(EmbeddedCluster& cluster, const Interceptor& record) {
   CHECK(error_of(client.replace_machine("lost")).code == Errc::not_found);
 }
 
+Op<wire::AdminBody> as_if_in_pool(Op<wire::AdminBody> sent) {
+  auto response = co_await sent;
+  if (auto* agents = response ? response->get_if<wire::AgentRows>() : nullptr) {
+    for (wire::AgentRow& row : agents->rows) row.record.attributes[pool_machine_attribute] = "m1";
+  }
+  co_return response;
+}
+
+void call_for_outputs(EmbeddedCluster& cluster, const Interceptor& record) {
+  const Client client =
+      intercepted_client(cluster, [&](admin::Envelope request, calls::Backend& network) {
+        return as_if_in_pool(record(std::move(request), network));
+      });
+  const JobSpec job = value_of(JobSpec::parse("name = 'made'\nshell = 'touch a'\noutputs = ['a']"));
+  value_of(client.wait(value_of(client.submit(job))));
+  value_of(client.download_outputs("made", cluster.folder + "/made"));
+}
+
 void call_for_older_masters(EmbeddedCluster& cluster, const Interceptor& record) {
   const Client client =
       intercepted_client(cluster, [&](admin::Envelope request, calls::Backend& network) {
@@ -284,6 +303,7 @@ TEST_CASE("every operator request is sent by a public call", "[client][coverage]
     call_for_restores(cluster, record);
     call_for_older_masters(cluster, record);
     call_for_jobs(client, cluster.folder);
+    call_for_outputs(cluster, record);
     call_for_images(client, cluster.folder);
     value_of(found_team(cluster, "crew"));
     value_of(client.remove_team("crew"));

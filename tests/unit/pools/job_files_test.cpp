@@ -42,4 +42,30 @@ TEST_CASE_METHOD(PoolFixture, "a machine stays until the files of its jobs have 
   CHECK(cloud.empty());
 }
 
+TEST_CASE_METHOD(PoolFixture, "the last machine stays until its outputs are downloaded",
+                 "[pools]") {
+  simulation().apply(RaiseFormat{registry::format_of_safe_defaults, "test"});
+  set_pool(pool);
+  JobSpec job = batch("night", 1, "cpus:2");
+  job.stages[0].settings.outputs = {"out"};
+  submit(job);
+  run(minutes(2));
+  const TaskRecord task = tasks_of("night").at(0);
+  const WallTime ended_at = simulation().now();
+  simulation().apply(EndTask{
+      task.key,
+      {.task = task.key.task, .state = TaskState::finished, .agent = task.agent, .at = ended_at},
+      {}});
+  // This is the download of another run.
+  simulation().apply(NoteDownload{job.id, {{.stage = 0, .ended_at = ended_at - minutes(1)}}});
+
+  run(minutes(90));
+  CHECK(cloud.size() == 1);
+  CHECK_THAT(report(), Contains("outputs of job night"));
+
+  simulation().apply(NoteDownload{job.id, {{.stage = 0, .ended_at = ended_at}}});
+  run(minutes(4));
+  CHECK(cloud.empty());
+}
+
 }  // namespace cluster::pools

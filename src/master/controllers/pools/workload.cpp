@@ -184,6 +184,13 @@ void Workload::read_job(const JobRecord& job) {
     if (known == nullptr || end_of_job(*known) < end_of_job(job)) known = &job;
   };
   for (const AgentId& agent : registry::holders_of_outputs(job)) note(outputs_[agent]);
+  for (std::size_t i = 0; i < job.stages.size(); ++i) {
+    const bool has_copy = is_terminal(job.state) && job.stages[i].is_downloaded;
+    if (has_copy || job.spec.stages[i].settings.outputs.empty()) continue;
+    job.tasks[i].for_each_run([&](std::size_t, std::size_t, const JobTask& task) {
+      if (task.output->agent) note(only_outputs_[task.output->agent]);
+    });
+  }
   for (const FailedAttempt& failure : job.failures) note(failure_logs_[failure.agent]);
 }
 
@@ -254,12 +261,14 @@ void Workload::add_job_files(const AgentRecord& agent, const PoolSpec& pool,
     return other.id != agent.id && (stays || registry::takes_job_files(other)) &&
            master::may_move_job_files(live_, other.id);
   };
+  const bool has_files = outputs_.contains(agent.id) || failure_logs_.contains(agent.id);
+  const bool have_place = has_files && can_send && std::ranges::any_of(state_.agents(), is_place);
   const auto add = [&](const std::map<AgentId, const JobRecord*>& held, const std::string& kind,
                        Duration default_time) {
     if (!held.contains(agent.id)) return;
     const JobRecord& job = *held.at(agent.id);
     const std::string text = "it has " + kind + " of job " + job.spec.id.value();
-    if (can_send && std::ranges::any_of(state_.agents(), is_place)) {
+    if (have_place) {
       load.moving_files = text + ", which have yet to move";
     } else if (!is_terminal(job.state) ||
                live_.at - job.ended_at < pool.keep_outputs.value_or(default_time)) {
@@ -267,7 +276,7 @@ void Workload::add_job_files(const AgentRecord& agent, const PoolSpec& pool,
     }
   };
   if (can_send) add(failure_logs_, "failure logs", failure_logs_kept);
-  add(outputs_, "outputs", Duration::max());
+  add(have_place ? outputs_ : only_outputs_, "outputs", Duration::max());
 }
 
 void Workload::add_task(const TaskRecord& task, const PoolSpec& pool, AgentLoad& load) const {

@@ -82,6 +82,8 @@ class Workload {
   std::map<AgentId, std::set<std::string>> homes_;
   std::map<std::string, bool> stays_;  // True: only services with `every_agent` mount the volume.
   std::map<AgentId, const JobRecord*> outputs_;  // The job that needs them the longest.
+  std::map<AgentId, const JobRecord*>
+      only_outputs_;  // The same for those that nobody has downloaded.
   std::map<AgentId, const JobRecord*> failure_logs_;
   std::map<AgentId, std::set<std::string>> host_paths_;
   std::set<AgentId> launching_;
