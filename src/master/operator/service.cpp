@@ -8,6 +8,7 @@
 #include "api/model/caller.hpp"
 #include "api/model/format.hpp"
 #include "api/pki/signer.hpp"
+#include "api/wire/backup_messages.hpp"
 #include "api/wire/task_messages.hpp"
 #include "base/metrics/metrics.hpp"
 #include "master/authority/documents.hpp"
@@ -201,6 +202,9 @@ void Service::handle(Request request, Reply reply) {
     if (caller && requests_->replay(request, *caller, reply)) return;
     const auto admitted = admit(request, caller, parts_.registry.state(), table_);
     if (!admitted) return refuse(request, admitted.error(), reply);
+    if (request.body.is<wire::GetBackupSchedule>() && parts_.own_backups) {
+      if (auto own = parts_.own_backups()) return reply(*std::move(own));
+    }
     if (const auto check = parts_.features.check_certificates) {
       if (auto fits = check(host_, request.body); !fits) return reply(wire::Failure{fits.error()});
     }
