@@ -58,12 +58,13 @@ REJECTING = commands("""
     reservations remove, reserve, rights enforce, rights host, roles remove, secrets reseal, teams create,
     projects start, projects stop, teams remove, teams show, replace-machine, tokens make, tokens remove""")
 # Released scripts pass the option to these, whose result is the same for all projects.
+REJECTING |= commands("""
+    apis enable, dns, elect, ingress, kv, kv del, kv get, kv put, kv range, kv remove, kv show, kv txn, kv watch, lock""")
 WARNING = commands("""
-    agents, apis, apis enable, audit, backup-schedule, ca, ca show, demand, dns, doctor, elect, frameworks,
-    identities, ingress, limits, kv, kv del, kv get, kv leases, kv namespaces, kv put, kv range, kv remove, kv txn,
-    kv watch, lock, masters, members, metrics, pools, pools show, tokens, ui, agents show, apis show, frameworks show,
+    agents, apis, audit, backup-schedule, ca, ca show, demand, doctor, frameworks, identities, limits, kv leases,
+    kv namespaces, masters, members, metrics, pools, pools show, tokens, ui, agents show, apis show, frameworks show,
     identities show, join-tokens show, masters show, members show, reservations show, rights show, roles show,
-    teams, tokens show, kv show, kv leases show, kv namespaces show, migrations show""")
+    teams, tokens show, kv leases show, kv namespaces show, migrations show""")
 # Their result or their error names an object of the project.
 NAMING = commands("""
     attach, cancel, cp, deploy, exec, job, jobs remove, kill, logs, outputs, pause, promote, restart, result, resume,
@@ -152,9 +153,10 @@ class CommonOptions(TeamTest):
             if name.endswith(" list") and name.removesuffix(" list") in REJECTING | WARNING:
                 self.admin(*name.split(), variables={"CLUSTER_PROJECT": "shop"})
 
-    def test_a_script_that_passes_its_project_to_every_command_keeps_working(self):
-        self.admin("kv", "put", "--project", "shop", "colour", "blue")
-        self.assertEqual(self.admin("kv", "get", "--project", "shop", "colour").stdout.strip(), "blue")
+    def test_a_project_hinders_no_cluster_wide_list_and_is_never_taken_for_a_scope_of_keys(self):
+        self.admin("kv", "put", "colour", "blue")
+        self.admin.refused("kv", "del", "--project", "shop", "--prefix", "col")
+        self.assertEqual(self.admin("kv", "get", "colour").stdout.strip(), "blue")
         self.assertEqual(len(self.admin.json("agents", "--project", "shop")), 1)
 
     def test_role_takes_effect(self):

@@ -56,7 +56,9 @@ class ConditionsTest(ClusterTest):
 
     def test_a_failed_cleanup_fails_a_killed_job(self):
         job, _ = self.locked("broken", "false")
-        self.assertIn("stage unlock has failed", self.cluster("kill", "--wait", job, check=True).stderr)
+        killed = self.cluster("kill", "--wait", job)
+        self.assertEqual(killed.returncode, 1)
+        self.assertIn("stage unlock has failed", killed.stderr)
         self.assertEqual(self.outcomes(job, "failed")[2], "failed")
         self.assertIn("unlock", self.cluster.job(job)["message"])
 

@@ -116,11 +116,12 @@ class FollowingJobs(ClusterTest):
         job = self.cluster("submit", "--wait", "-", input='shell = "echo cause; false"\non_failure = "echo hook"').stdout.strip()
         self.assertEqual(self.cluster("logs", job, check=True).stdout, f"[{job}.main.0.1] cause\n[{job}.on-failure.0.1] hook\n")
 
-    def test_logs_of_a_successful_batch_names_the_other_tasks(self):
-        self.cluster("wait", self.detach("pair", "echo same", "-n", "2"), check=True)
-        done = self.cluster("logs", "pair", check=True)
-        self.assertEqual(done.stdout, "same\n")
-        self.assertIn("--all-tasks", done.stderr)
+    def test_logs_of_a_batch_has_all_tasks_unless_a_person_reads_it(self):
+        job = self.detach("pair", "echo same", "-n", "2")
+        self.cluster("wait", job, check=True)
+        self.assertEqual(self.cluster("logs", "pair", check=True).stdout,
+                         f"[{job}.main.0.1] same\n[{job}.main.1.1] same\n")
+        self.terminal("logs", "pair").read_until(r"(?s)--all-tasks.*\nsame")
 
     def test_a_failing_version_shows_beside_the_healthy_one(self):
         self.cluster("deploy", "--wait", "-", input=SERVICE % ("0s", "echo fine; exec sleep 600"), check=True)

@@ -51,13 +51,19 @@ class LocalClusterTest(unittest.TestCase):
         self.assertFalse(os.path.exists(cluster.directory))
         self.assertIn("nothing to stop", cluster("down", check=True).stdout)
 
+    def test_keep_takes_effect_while_the_cluster_runs(self) -> None:
+        cluster = self.start("--masters", "1", "--agents", "0")
+        cluster("up", "--keep", check=True)
+        self.assertIn("is kept", cluster("down", check=True).stdout)
+
     def test_up_can_be_repeated_also_after_a_process_died(self):
         cluster = self.start("--masters", "1", "--agents", "1", "--agent-cpus", "2")
         before = {name: d["pid"] for name, d in cluster.daemons().items()}
         done = cluster.up()
         self.assertIn("running already", done.stdout)
         self.assertEqual(done.stderr, "")
-        done = cluster("up", "--masters", "3", "--agents", "1", "--agent-cpus", "1", check=True)
+        done = cluster("up", "--masters", "3", "--agents", "1", "--agent-cpus", "1")
+        self.assertEqual(done.returncode, 1)
         self.assertIn("--masters, --agent-cpus cannot change it", done.stderr)
         self.assertIn("1 master and 1 agent", done.stderr)
         self.assertEqual({name: d["pid"] for name, d in cluster.daemons().items()}, before)
@@ -332,7 +338,9 @@ class KeptDirectoryTest(unittest.TestCase):
             cluster, done = self.up("c", "--masters", "1", "--agents", "0", "--keep", *option)
         self.assertIn(f"port {wanted} is in use", done.stdout)
         self.assert_serves_http(self.http_port(cluster, "master-1"))
-        self.assertIn("--http-port is ignored", self.up("c", *option)[1].stderr)
+        refused = self.up("c", *option, check=False)[1]
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn("--http-port cannot take effect", refused.stderr)
         self.down(cluster)
         self.up("c", *option)
         self.assert_serves_http(wanted)

@@ -41,9 +41,7 @@ ProjectUse project_use_of(std::string_view command) {
   if (is_one_of({"agents", "apis", "audit", "backup-schedule", "ca", "ca show", "demand", "doctor",
                  "frameworks", "identities", "masters", "members", "metrics", "pools", "pools show",
                  "teams", "tokens"}) ||
-      is_one_of({"apis enable", "dns", "ingress", "limits", "ui"}) ||
-      is_one_of({"kv", "kv del", "kv get", "kv leases", "kv namespaces", "kv put", "kv range",
-                 "kv remove", "kv txn", "kv watch", "lock", "elect"}))
+      is_one_of({"ui", "limits", "kv leases", "kv namespaces"}))
     return ProjectUse::harmless;
   constexpr std::string_view show = " show";
   if (!command.ends_with(show)) return ProjectUse::none;

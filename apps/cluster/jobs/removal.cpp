@@ -57,12 +57,14 @@ int stop_job_with(decltype(&Client::stop_job) stop, const Client& client, const 
   if (!job) return fail(job.error());
   const auto has_stages = [](const JobInfo& one) { return one.stages.size() > 1; };
   if (!has_ended && std::ranges::any_of(*jobs, has_stages)) announce_cleanup(client, job->id);
+  int code = 0;
   if (waits && !has_ended) {
     const auto ended = client.wait(*job).get();
     if (!ended) return fail(ended.error());
     for (const StageInfo& stage : ended->stages) {
-      if (ended->state == JobState::failed && stage.counts.failed > 0)
-        complain("warning: stage " + stage.name + " has failed");
+      if (ended->state != JobState::failed || stage.counts.failed == 0) continue;
+      complain("stage " + stage.name + " has failed");
+      code = 1;
     }
   }
   if (as_json) {
@@ -73,7 +75,7 @@ int stop_job_with(decltype(&Client::stop_job) stop, const Client& client, const 
   } else {
     std::printf("%s job %s\n", waits ? "stopped" : "stopping", job->id.c_str());
   }
-  return 0;
+  return code;
 }
 
 }  // namespace

@@ -55,14 +55,15 @@ void stop_dependent_services(const LocalCluster& cluster, Duration timeout) {
     switch_dependent_services(cluster, true, timeout);
 }
 
-void start_dependent_services(const LocalCluster& cluster) {
+bool start_dependent_services(const LocalCluster& cluster) {
   std::error_code ignored;
-  if (!std::filesystem::exists(shutdown_file(cluster), ignored)) return;
-  if (switch_dependent_services(cluster, false, {})) {
-    std::filesystem::remove(shutdown_file(cluster), ignored);
-  } else {
+  if (!std::filesystem::exists(shutdown_file(cluster), ignored)) return true;
+  if (!switch_dependent_services(cluster, false, {})) {
     complain("some services are still stopped; repeat `cluster up` to start them");
+    return false;
   }
+  std::filesystem::remove(shutdown_file(cluster), ignored);
+  return true;
 }
 
 }  // namespace cluster::app

@@ -7,7 +7,7 @@
 namespace cluster::app {
 
 void stop_dependent_services(const LocalCluster&, Duration timeout);
-// Does nothing unless an earlier `down` has stopped some.
-void start_dependent_services(const LocalCluster&);
+// Does nothing unless an earlier `down` has stopped some. Returns false if some stay stopped.
+bool start_dependent_services(const LocalCluster&);
 
 }  // namespace cluster::app

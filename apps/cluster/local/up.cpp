@@ -1,6 +1,7 @@
 // `cluster up`: starts a whole cluster on this machine. It begins a new one, uses a directory that
 // was kept, or restarts the missing parts of a running one.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cmath>
@@ -8,6 +9,7 @@
 #include <filesystem>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "agent_resources.hpp"
 #include "cli.hpp"
@@ -194,27 +196,30 @@ std::string parts_of(const LocalCluster& cluster) {
          count_of(cluster.agents.size(), "agent");
 }
 
-void say_what_is_ignored(const LocalCluster& cluster, const UpOptions& options) {
+Result<void> check_same_options(const LocalCluster& cluster, const UpOptions& options) {
   const auto differing = differing_options(cluster, options);
-  if (differing.empty()) return;
-  std::string names;
-  for (const auto& name : differing) names += (names.empty() ? "" : ", ") + name;
-  complain(
-      fmt::format("there is a cluster in {} already, of {}; {} cannot change it and {} ignored. "
-                  "For another cluster: --dir DIRECTORY, or `cluster down --yes` first{}",
-                  cluster.directory, parts_of(cluster), names, differing.size() == 1 ? "is" : "are",
-                  cluster.keep ? " and remove the directory" : ""));
+  if (differing.empty()) return {};
+  return Error{
+      Errc::already_exists,
+      fmt::format(
+          "there is a cluster in {} already, of {}; {} cannot change it. Leave {} out to "
+          "use this one. For another cluster: --dir DIRECTORY, or `cluster down --yes` first{}",
+          cluster.directory, parts_of(cluster), fmt::join(differing, ", "),
+          differing.size() == 1 ? "it" : "them", cluster.keep ? " and remove the directory" : "")};
 }
 
 // A master gets the port of `--http-port` whenever it starts.
-void apply_http_port(LocalDaemon& master, std::uint16_t port) {
+Result<void> apply_http_port(LocalDaemon& master, std::uint16_t port) {
   const auto now = master.http();
-  if (port == 0 || !now || now->port == port) return;
-  if (!master.runs()) return master.move_http(port);
-  complain(fmt::format(
-      "--http-port is ignored, because {} is running with port {}; first stop the cluster with "
-      "`cluster down --keep`",
-      master.name, now->port));
+  if (port == 0 || !now || now->port == port) return {};
+  if (master.runs()) {
+    return Error{Errc::conflict,
+                 fmt::format("--http-port cannot take effect, because {} is running with port {}; "
+                             "first stop the cluster with `cluster down --keep`",
+                             master.name, now->port)};
+  }
+  master.move_http(port);
+  return {};
 }
 
 // Stops the agents that lack a path, so that they start with it. Their tasks continue.
@@ -292,21 +297,23 @@ int cmd_up(const UpOptions& options) {
   LocalCluster& cluster = *made;
   LeaderNews news;
   if (!is_new) {
-    say_what_is_ignored(cluster, options);
+    if (auto same = check_same_options(cluster, options); !same) return fail(same.error());
     find_processes(cluster);
     auto settled = settle_copy(cluster, options.follow_links);
     if (!settled) return fail(settled.error());
     news.is_copied = *settled;
-    apply_http_port(cluster.masters.front(), options.http_port);
+    if (auto applied = apply_http_port(cluster.masters.front(), options.http_port); !applied)
+      return fail(applied.error());
     add_host_paths(cluster, options.host_paths);
   }
   const std::size_t alive = say_what_starts(cluster, is_new);
+  const bool was_kept = std::exchange(cluster.keep, cluster.keep || options.keep);
   if (alive == cluster.masters.size() + cluster.agents.size()) {
-    start_dependent_services(cluster);
-    return 0;
+    const auto saved = cluster.keep == was_kept ? Result<void>() : save_local_cluster(cluster);
+    if (!saved) return fail(saved.error());
+    return start_dependent_services(cluster) ? 0 : 1;
   }
 
-  cluster.keep = cluster.keep || options.keep;
   if (!is_new) {
     auto moved = settle_addresses(cluster);
     if (!moved) return fail(moved.error());
@@ -328,9 +335,9 @@ int cmd_up(const UpOptions& options) {
     masters += (masters.empty() ? "" : ",") + to_string(endpoint);
   }
   say(fmt::format("the cluster is up ({}): masters {}", starter.elapsed(), masters));
-  start_dependent_services(cluster);
+  const bool is_complete = start_dependent_services(cluster);
   say_how_to_use(cluster);
-  return 0;
+  return is_complete ? 0 : 1;
 }
 
 }  // namespace

@@ -23,15 +23,16 @@ struct ReplayOptions {
   bool json = false;
 };
 
-void warn(const Replay& replay, Position position, const Replay::At& at) {
+// Returns the exit code: a state that lacks entries is wrong.
+int report_doubts(const Replay& replay, Position position, const Replay::At& at) {
   if (position >= replay.decided_end()) {
     complain("entries from " + number(replay.decided_end()) +
              " on were received by this master, but perhaps never confirmed");
   }
-  if (at.skipped > 0) {
-    complain(count_of(at.skipped, "entry") +
-             " could not be decoded and changed nothing: use a newer version of this program");
-  }
+  if (at.skipped == 0) return 0;
+  complain(count_of(at.skipped, "entry") +
+           " could not be decoded and changed nothing: use a newer version of this program");
+  return 1;
 }
 
 void print_rows(const char* title, Listing list, std::size_t count) {
@@ -105,7 +106,7 @@ int print_at(const ReplayOptions& command, const Replay& replay) {
   const Position position(command.to != 0 ? command.to : replay.end().value() - 1);
   auto at = replay.at(position);
   if (!at) return fail(at.error());
-  warn(replay, position, *at);
+  const int code = report_doubts(replay, position, *at);
   Json json = {{"position", position.value()},
                {"first", replay.first().value()},
                {"end", replay.end().value()},
@@ -118,7 +119,7 @@ int print_at(const ReplayOptions& command, const Replay& replay) {
   if (command.json) {
     json["state"] = std::move(state);
     std::printf("%s\n", printed(json, 2).c_str());
-    return 0;
+    return code;
   }
   std::printf("%s after position %s\n", command.directory.c_str(), number(position).c_str());
   std::printf("  available     %s to %s\n", number(replay.first()).c_str(),
@@ -129,7 +130,7 @@ int print_at(const ReplayOptions& command, const Replay& replay) {
       count_of(at->entries, "entry").c_str(), static_cast<unsigned long long>(at->refused));
   std::printf("  digest        %s\n", state["digest"].get<std::string>().c_str());
   print_state(at->state);
-  return 0;
+  return code;
 }
 
 int print_difference(const ReplayOptions& command, const Replay& replay) {
@@ -139,18 +140,18 @@ int print_difference(const ReplayOptions& command, const Replay& replay) {
   if (!before) return fail(before.error());
   auto after = replay.at(to);
   if (!after) return fail(after.error());
-  warn(replay, std::max(from, to), *after);
+  const int code = report_doubts(replay, std::max(from, to), *after);
   const auto changes = difference(before->state, after->state);
   if (command.json) {
     Json list = Json::array();
     for (const RowDifference& change : changes) list.push_back(app::json_of(change));
     Json json = {{"from", from.value()}, {"to", to.value()}, {"changes", std::move(list)}};
     std::printf("%s\n", printed(json, 2).c_str());
-    return 0;
+    return code;
   }
   for (const RowDifference& change : changes) std::printf("%s\n", text_of(change).c_str());
   if (changes.empty()) std::printf("nothing changed\n");
-  return 0;
+  return code;
 }
 
 int cmd_log_replay(const ReplayOptions& command) {

@@ -1,5 +1,6 @@
 // `cluster logs`: prints the output of a task, or of all tasks of a job or service.
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -185,6 +186,9 @@ int print_for_job(const Client& client, const TaskInfo& task, const ReadLogsOpti
   const auto jobs = client.find_jobs(task.job).get();
   const bool is_batch = jobs && jobs->back().kind == JobKind::batch;
   if (is_batch && jobs->back().counts.total > 1) {
+    // A file or another program gets the whole output. A person gets the part that matters most.
+    if (::isatty(STDOUT_FILENO) == 0)
+      return print_output(client, task.job, LogPrinter::Prefix::task, options, signals);
     complain(fmt::format("{}: {}; --all-tasks prints every task", task.job,
                          progress_text(jobs->back())));
     if (is_terminal(task.state) && jobs->back().counts.failed > 0) {
@@ -288,9 +292,9 @@ void add_logs(CliCommand program) {
       "  cluster logs -f --stderr web-1f0c9a3b.main.0.1\n"
       "  cluster logs --timestamps --since 10m web-1f0c9a3b.main.0.1\n\n"
       "A project, a service with several instances, --grep, --until and --json make a search: it\n"
-      "includes ended tasks and both streams, and merges the lines by time. For a failed batch, "
-      "it\n"
-      "prints the failed tasks. `cluster wait` exits with the code of a job.\n"
+      "includes ended tasks and both streams, and merges the lines by time. At a terminal, it\n"
+      "prints only the failed tasks of a batch, or else its latest one; otherwise all.\n"
+      "`cluster wait` exits with the code of a job.\n"
       "If output is missing, the rest is printed and the exit code is 1.");
 }
 

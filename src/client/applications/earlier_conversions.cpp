@@ -125,11 +125,14 @@ Result<void> check_unsaved_files(ApplicationRun& run) {
     if (!earlier || !is_earlier_conversion(*earlier, job.spec)) continue;
     const auto found = find_unsaved_files(run.client, job.spec);
     if (!found) {
-      run.report(
-          {.kind = ApplicationEventKind::warning,
-           .name = name,
-           .text = "could not check for data outside its volumes: " + found.error().context});
-    } else if (!found->empty()) {
+      Error unknown = found.error();
+      unknown.context = fmt::format(
+          "cannot check whether {} has data outside its volumes, which its next version would "
+          "lose: {}; --force deploys all the same",
+          name, unknown.context);
+      return unknown;
+    }
+    if (!found->empty()) {
       return Error{
           Errc::conflict,
           fmt::format("{0} has data in {1}, where its next version gets a new volume; save "

@@ -45,7 +45,7 @@ class ProjectStop {
               !order.dependencies(name).empty());
     }
     if (settings.every_agent)
-      project_.result.warnings.push_back(name + " keeps running, because it has every_agent");
+      project_.failures.emplace(name, "it has every_agent, so only its removal stops it");
     if (!settings.scaling.rules.empty() && settings.scaling.instances_min == 0)
       project_.result.warnings.push_back(name + " may start again, because its scaling.min is 0");
     return !settings.every_agent;

@@ -89,6 +89,16 @@ TEST_CASE_METHOD(LayeredApplication, "a stop and a start warn of an unknown orde
   CHECK(value_of(client.stop_project("shop")).warnings.empty());
 }
 
+TEST_CASE_METHOD(LayeredApplication, "a stop fails if a service keeps running", "[client]") {
+  spec.jobs.back().spec.service_settings.every_agent = true;
+  value_of(deploy(client));
+
+  CHECK_THAT(error_of(client.stop_project("shop")).context,
+             Catch::Contains("web: it has every_agent"));
+
+  CHECK(value_of(client.with_project("shop").service("db")).instances == 0);
+}
+
 TEST_CASE_METHOD(LayeredApplication, "a start leaves a service that was scaled to 0", "[client]") {
   value_of(deploy(client));
   value_of(client.stop_project("shop", {.services = {"web", "api"}}));
