@@ -30,6 +30,10 @@ Result<void> read_ports(const Mappings& mappings, TaskSpec& spec) {
                               " of a port mapping is not among the task's resources");
     }
     const auto index = static_cast<std::size_t>(at - ports.begin());
+    if (index < mapped.size() && mapped[index].port != 0) {
+      return refuse_container("The host port " + std::to_string(mapping.host_port()) +
+                              " is mapped twice; use a separate port for each mapping");
+    }
     mapped.resize(std::max(mapped.size(), index + 1));
     mapped[index].port = static_cast<std::uint16_t>(mapping.container_port());
     if (!mapping.protocol().empty()) mapped[index].protocol = mapping.protocol();
@@ -40,6 +44,15 @@ Result<void> read_ports(const Mappings& mappings, TaskSpec& spec) {
 Result<void> read_network(const ContainerInfo& container, TaskSpec& spec) {
   using Docker = ContainerInfo::DockerInfo;
   NetworkSettings& network = spec.settings.network;
+  if (container.network_infos_size() > 1)
+    return refuse_container("A task can join only one network");
+  for (const mesos::NetworkInfo& info : container.network_infos()) {
+    const auto is_special = [](const mesos::NetworkInfo::IPAddress& one) {
+      return !one.ip_address().empty() || one.protocol() != mesos::NetworkInfo::IPv4;
+    };
+    if (info.groups_size() > 0 || std::ranges::any_of(info.ip_addresses(), is_special))
+      return refuse_container("Network groups, fixed addresses and IPv6 are not supported");
+  }
   const bool has_name =
       container.network_infos_size() > 0 && !container.network_infos(0).name().empty();
   if (has_name) {
@@ -67,23 +80,40 @@ std::string target_of(const std::string& path, const TaskSettings& settings) {
   return (settings.image.empty() ? "/" : "/mnt/mesos/sandbox/") + path;
 }
 
-Result<void> read_volume(const mesos::Volume& volume, TaskSpec& spec) {
+// A directory of the agent in the place of external storage would lose the data on another agent.
+Result<void> check_volume_driver(const std::string& driver) {
+  if (driver.empty() || driver == "local") return {};
+  return refuse_container("The volume driver '" + driver + "' is not supported by this cluster");
+}
+
+// With `has_driver`, a relative host path is the name of a volume, as for Docker.
+Result<void> read_volume(const mesos::Volume& volume, bool has_driver, TaskSpec& spec) {
   using Source = mesos::Volume::Source;
+  if (volume.source().host_path().mount_propagation().mode() ==
+      mesos::MountPropagation::BIDIRECTIONAL)
+    return refuse_container("The mount propagation BIDIRECTIONAL is not supported");
   VolumeMount mount{.target = target_of(volume.container_path(), spec.settings),
                     .read_only = volume.mode() == mesos::Volume::RO};
   std::string host_path = volume.host_path();
   if (volume.source().type() == Source::HOST_PATH) host_path = volume.source().host_path().path();
   if (!host_path.empty()) {
     // A relative path is one in the sandbox.
-    mount.kind = host_path.starts_with('/') ? VolumeKind::host : VolumeKind::sandbox;
+    mount.kind = host_path.starts_with('/') ? VolumeKind::host
+                 : has_driver               ? VolumeKind::persistent
+                                            : VolumeKind::sandbox;
     mount.source = host_path;
   } else if (volume.source().type() == Source::SANDBOX_PATH &&
              volume.source().sandbox_path().type() != Source::SandboxPath::PARENT) {
     mount.kind = VolumeKind::sandbox;
     mount.source = volume.source().sandbox_path().path();
   } else if (volume.source().type() == Source::DOCKER_VOLUME) {
+    const Source::DockerVolume& docker = volume.source().docker_volume();
+    if (auto known = check_volume_driver(docker.driver()); !known) return known;
+    if (docker.driver_options().parameter_size() > 0)
+      return refuse_container("The driver_options of the volume '" + docker.name() +
+                              "' are not supported");
     mount.kind = VolumeKind::persistent;
-    mount.source = volume.source().docker_volume().name();
+    mount.source = docker.name();
   } else if (volume.source().type() == Source::SECRET && volume.source().secret().has_reference()) {
     spec.settings.secrets.push_back(
         {.name = volume.source().secret().reference().name(), .file = mount.target});
@@ -96,22 +126,49 @@ Result<void> read_volume(const mesos::Volume& volume, TaskSpec& spec) {
   return {};
 }
 
-void read_linux(const mesos::LinuxInfo& linux_info, ContainerOptions& options,
-                TaskSettings& settings) {
-  const auto& wanted = linux_info.has_effective_capabilities() ? linux_info.effective_capabilities()
-                                                               : linux_info.capability_info();
-  if (linux_info.has_effective_capabilities() || linux_info.has_capability_info()) {
-    options.cap_drop = {"ALL"};
-    for (int one : wanted.capabilities()) {
-      options.cap_add.push_back(mesos::CapabilityInfo::Capability_Name(
-          static_cast<mesos::CapabilityInfo::Capability>(one)));
-    }
+// A task has one set of capabilities, which is also its bounding set.
+Result<void> read_capabilities(const mesos::LinuxInfo& info, ContainerOptions& options) {
+  const bool has_effective = info.has_effective_capabilities() || info.has_capability_info();
+  if (!has_effective && !info.has_bounding_capabilities()) return {};
+  if (options.privileged)
+    return refuse_container("A privileged container cannot limit its capabilities");
+  const auto& bounding = info.bounding_capabilities().capabilities();
+  const auto& wanted = info.has_effective_capabilities()
+                           ? info.effective_capabilities().capabilities()
+                       : has_effective ? info.capability_info().capabilities()
+                                       : bounding;
+  options.cap_drop = {"ALL"};
+  for (const int one : wanted) {
+    const std::string& name =
+        mesos::CapabilityInfo::Capability_Name(static_cast<mesos::CapabilityInfo::Capability>(one));
+    if (info.has_bounding_capabilities() && std::ranges::count(bounding, one) == 0)
+      return refuse_container("The effective capability " + name +
+                              " is not among the bounding_capabilities");
+    options.cap_add.push_back(name);
   }
-  if (linux_info.seccomp().unconfined())
-    options.security_options.emplace_back("seccomp=unconfined");
-  if (linux_info.ipc_mode() == mesos::LinuxInfo::PRIVATE && settings.image.empty()) {
+  return {};
+}
+
+Result<void> read_linux(const mesos::LinuxInfo& info, ContainerOptions& options,
+                        TaskSettings& settings) {
+  constexpr double bytes_per_megabyte = 1 << 20;
+  const bool has_image = !settings.image.empty();
+  if (!info.seccomp().profile_name().empty()) {
+    return refuse_container("The seccomp profile '" + info.seccomp().profile_name() +
+                            "' is not supported; leave it out for the default filter");
+  }
+  if (info.seccomp().unconfined()) options.security_options.emplace_back("seccomp=unconfined");
+  if (info.ipc_mode() == mesos::LinuxInfo::SHARE_PARENT) options.ipc_mode = "host";
+  if (info.ipc_mode() == mesos::LinuxInfo::PRIVATE && !has_image)
     settings.isolate.push_back(LinuxNamespace::ipc);
+  if (info.share_pid_namespace()) options.pid_mode = "host";
+  if (info.has_share_pid_namespace() && !info.share_pid_namespace() && !has_image)
+    settings.isolate.push_back(LinuxNamespace::pid);
+  if (info.shm_size() > 0) {
+    if (!has_image) return refuse_container("shm_size is supported only with an image");
+    options.shm_size = info.shm_size() * bytes_per_megabyte;
   }
+  return read_capabilities(info, options);
 }
 
 void read_limits(const mesos::RLimitInfo& limits, ContainerOptions& options) {
@@ -164,6 +221,7 @@ Result<void> read_container(const ContainerInfo& container, TaskSpec& spec) {
       return refuse_container("DockerInfo 'docker' is not set for DOCKER typed ContainerInfo");
     }
     settings.image = container.docker().image();
+    if (auto known = check_volume_driver(container.docker().volume_driver()); !known) return known;
     options.privileged = container.docker().privileged();
     if (auto read = read_parameters(container.docker(), options, spec); !read) return read;
   } else if (container.mesos().has_image()) {
@@ -173,10 +231,12 @@ Result<void> read_container(const ContainerInfo& container, TaskSpec& spec) {
     settings.image = container.mesos().image().docker().name();
   }
   if (container.has_hostname()) options.hostname = container.hostname();
+  if (container.has_tty_info()) options.tty = true;
+  const bool has_driver = !container.docker().volume_driver().empty();
   for (const auto& volume : container.volumes()) {
-    if (auto read = read_volume(volume, spec); !read) return read;
+    if (auto read = read_volume(volume, has_driver, spec); !read) return read;
   }
-  read_linux(container.linux_info(), options, settings);
+  if (auto read = read_linux(container.linux_info(), options, settings); !read) return read;
   read_limits(container.rlimit_info(), options);
   if (auto read = read_network(container, spec); !read) return read;
   // A framework cannot be warned.

@@ -122,6 +122,54 @@ TEST_CASE("a volume with a relative path is in the sandbox", "[mesos]") {
   CHECK(target(R"("type":"DOCKER","docker":{"image":"i"},)") == "/mnt/mesos/sandbox/data");
 }
 
+TEST_CASE("what a container cannot get is refused by name", "[mesos]") {
+  const auto refusal = [](const std::string& container) {
+    const auto spec = spec_of(R"("command":{"value":"x"},"container":{)" + container + "}");
+    return spec ? std::string("accepted") : spec.error().context;
+  };
+  const auto with_volume = [&](const std::string& fields) {
+    return refusal(R"("type":"MESOS","volumes":[{"mode":"RW","container_path":"d","source":)"
+                   R"({"type":"DOCKER_VOLUME","docker_volume":{"name":"v",)" +
+                   fields + "}}}]");
+  };
+  const auto with_linux = [&](const std::string& fields) {
+    return refusal(R"("type":"MESOS","linux_info":{)" + fields + "}");
+  };
+  using Catch::Contains;
+  CHECK(with_volume(R"("driver":"local")") == "accepted");
+  CHECK_THAT(with_volume(R"("driver":"rexray")"), Contains("rexray"));
+  CHECK_THAT(with_volume(R"("driver_options":{"parameter":[{"key":"type","value":"nfs"}]})"),
+             Contains("driver_options"));
+  CHECK_THAT(refusal(R"("type":"DOCKER","docker":{"image":"i","volume_driver":"pxd"})"),
+             Contains("pxd"));
+  CHECK_THAT(with_linux(R"("seccomp":{"profile_name":"strict.json"})"), Contains("strict.json"));
+  CHECK_THAT(with_linux(R"("shm_size":64)"), Contains("shm_size"));
+  CHECK_THAT(with_linux(R"("effective_capabilities":{"capabilities":["KILL"]},)"
+                        R"("bounding_capabilities":{})"),
+             Contains("KILL"));
+  CHECK_THAT(
+      refusal(R"("type":"MESOS","network_infos":[{"ip_addresses":[{"ip_address":"10.1.1.1"}]}])"),
+      Contains("fixed addresses"));
+}
+
+TEST_CASE("a container gets the limits of its LinuxInfo", "[mesos]") {
+  const auto spec = spec_of(
+      R"("command":{"value":"x"},"container":{"type":"DOCKER","docker":{"image":"i"},"linux_info":)"
+      R"({"shm_size":2,"bounding_capabilities":{"capabilities":["NET_BIND_SERVICE"]}}})");
+  const auto plain = spec_of(R"("command":{"value":"x"},"container":{"type":"MESOS",)"
+                             R"("linux_info":{"share_pid_namespace":false}})");
+
+  REQUIRE(spec);
+  CHECK(spec->settings.drop_capabilities == std::vector<std::string>{"ALL"});
+  CHECK(spec->settings.add_capabilities == std::vector<std::string>{"NET_BIND_SERVICE"});
+  CHECK(spec->settings.volumes ==
+        std::vector<VolumeMount>{
+            {.kind = VolumeKind::tmpfs, .target = "/dev/shm", .size_max = 2 << 20}});
+  REQUIRE(plain);
+  CHECK(plain->settings.isolate == std::vector{LinuxNamespace::pid});
+  CHECK(wire::problem_of(*plain) == "");
+}
+
 TEST_CASE("a task of a group knows the executor of its group", "[mesos]") {
   mesos::FrameworkInfo framework;
   framework.set_user("root");
