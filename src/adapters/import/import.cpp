@@ -152,25 +152,13 @@ class Importer {
         hcl_.variables[one.name] = *std::move(value);
       }
     }
-    std::map<std::string, std::string> texts = request_.variables;
+    hcl_.texts = request_.variables;
     constexpr std::string_view prefix = "NOMAD_VAR_";
     for (const auto& [name, text] : request_.environment) {
       const bool is_variable = name.starts_with(prefix);
       if (is_variable && !hcl_.variables.contains(name.substr(prefix.size()))) {
-        texts.emplace(name.substr(prefix.size()), text);
+        hcl_.texts.emplace(name.substr(prefix.size()), text);
       }
-    }
-    for (const auto& [name, text] : texts) {
-      // Lists, numbers and truths are written as in HCL; whatever is no value of HCL is a text.
-      const auto value = parse_hcl_expression(text);
-      const bool is_value = value && (value->kind == HclExpression::Kind::list ||
-                                      value->kind == HclExpression::Kind::object ||
-                                      (value->kind == HclExpression::Kind::literal &&
-                                       !value->value.is_string() && !value->value.is_null()));
-      static const HclBody nothing;
-      auto evaluated =
-          is_value ? HclEvaluator(nothing, hcl_).evaluate(*value) : Result<Json>(Json(text));
-      hcl_.variables[name] = evaluated ? *std::move(evaluated) : Json(text);
     }
   }
 

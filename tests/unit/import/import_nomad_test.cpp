@@ -185,6 +185,60 @@ job "web" {
   CHECK(stage.command.environment.at("NOMAD_TASK_NAME") == "t");
 }
 
+TEST_CASE("a value of HCL is that of Nomad, or an error", "[import]") {
+  const auto value = [](const std::string& expression, const std::string& declaration = "",
+                        const std::string& given = "") {
+    const std::string text = "variable \"v\" {\n" + declaration + "\n}\n" +
+                             job("", "env {\nA = " + expression + "\n}", "image = \"a\"");
+    const Converted web = convert(ImportRequest{.files = {{.name = "a.nomad", .bytes = text}},
+                                                .environment = {{"NOMAD_VAR_v", given}}});
+    REQUIRE(web.imported.errors.empty());
+    if (std::ranges::any_of(web.imported.remarks, &Remark::is_fatal)) return std::string("error");
+    return web.only().command.environment.at("A");
+  };
+  for (const char* declaration : {"type = string", "default = \"1\"", ""}) {
+    for (const char* text : {"3.10", "007", "1e3", "[a]"})
+      CHECK(value("var.v", declaration, text) == text);
+  }
+  CHECK(value("var.v == 7", "default = 1", "007") == "true");
+  CHECK(value("var.v", "type = number", "many") == "error");
+  CHECK(value("var.v", "type = bool", "yes") == "error");
+  CHECK(value("jsonencode(var.v)", "type = list(string)", "[1, true]") == R"(["1","true"])");
+  CHECK(value("var.v.a", "type = object({ a = number })", R"({ a = "2" })") == "2");
+  CHECK(value("var.v", "validation {\ncondition = var.v != \"a\"\n}", "a") == "error");
+  const std::string keys = R"(join(",", [for key, item in var.v : key]))";
+  CHECK(value(keys, "type = set(string)", R"(["b", "a", "b"])") == "a,b");
+  CHECK(value(keys, "type = list(string)", R"(["a", "b"])") == "0,1");
+  CHECK(value(R"(parseint("ff", 16))") == "255");
+  CHECK(value(R"(parseint("101", 2))") == "5");
+  CHECK(value(R"(join(",", sort([9, 10])))") == "10,9");
+  CHECK(value(R"(title("a-b c"))") == "A-B C");
+  CHECK(value(R"(try(tonumber("abc"), 4))") == "4");
+  CHECK(value(R"("a ${~ 1.0 ~} b")") == "a1b");
+  for (const char* wrong :
+       {R"(tonumber("abc"))", R"(parseint("12", 2))", R"(max("a", 1))", R"(format("%d", "x"))",
+        R"(lookup({}, "a"))", R"(base64decode("?"))", R"(upper(["a"]))", R"("yes" ? 1 : 2)",
+        R"(try(regex("a", "a"), "b"))", R"("%{ if true }a%{ endif }")", "var.other"}) {
+    INFO(wrong);
+    CHECK(value(wrong) == "error");
+  }
+}
+
+TEST_CASE("the key of a set's item is its value", "[import]") {
+  const Converted web = convert(job(R"(network {
+    dynamic "port" {
+      for_each = toset(["http", "admin"])
+      labels = [port.key]
+      content { to = 80 + length(port.value) }
+    }
+  })",
+                                    "", "image = \"a\"\nports = [\"http\", \"admin\"]"));
+
+  const std::vector<PortMapping>& ports = web.only().settings.network.ports;
+  REQUIRE(ports.size() == 2);
+  CHECK(std::set{ports[0].name, ports[1].name} == std::set<std::string>{"admin", "http"});
+}
+
 TEST_CASE("what cannot be evaluated is named and left out", "[import]") {
   const Converted web = convert("variable \"size\" {}\n" +
                                 job("count = var.size", "env { A = uuidv4() }", "image = \"a\""));

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -64,7 +65,9 @@ Result<HclExpression> parse_hcl_expression(std::string_view text);
 
 // Other files and objects that a file refers to.
 struct HclSources {
-  std::map<std::string, Json> variables{};  // That the user has given.
+  std::map<std::string, Json> variables{};  // From the user's files of variables.
+  // From the command line and the environment. They come first, and get their variables' types.
+  std::map<std::string, std::string> texts{};
   std::function<Result<std::string>(const std::string& path)> read_file{};  // May be missing.
 };
 
@@ -78,6 +81,8 @@ class HclEvaluator {
   Result<Json> evaluate(const HclExpression&);
   // Says which variables had no value since the last call. They stay as "${var.NAME}".
   std::vector<std::string> take_missing() { return std::exchange(missing_, {}); }
+  // Returns the keys and values of the collection that the expression has yielded.
+  std::vector<std::pair<Json, Json>> entries_of(const HclExpression&, const Json& collection) const;
   // Calls `f()` while these names are known.
   template <class F>
   void with(const std::string& name, Json value, F f) {
@@ -98,12 +103,18 @@ class HclEvaluator {
   Result<Json> repeated(const HclExpression&);
   Result<Json> called(const HclExpression&);
   Result<Json> variable(const std::string& name);
+  Result<Json> given_value(const std::string& name, const HclBody& declaration);
+  Result<Json> converted(Json, const HclExpression& type);
+  Result<void> validate(const std::string& name, const HclBody& declaration);
   Result<Json> local(const std::string& name);
+  bool may_be_set(const HclExpression&, std::size_t depth) const;
   Json copy_of(const Json&);
 
   const HclBody& file_;
   const HclSources& sources_;
   std::map<std::string, Json> locals_;
+  std::map<std::string, Result<Json>> variables_;
+  std::set<Json> sets_;  // JSON has no sets, so this has the lists that were made as sets.
   std::vector<std::string> pending_;  // The locals that are being evaluated.
   std::vector<std::pair<std::string, Json>> names_;
   std::vector<std::string> missing_;
@@ -115,8 +126,11 @@ class HclEvaluator {
 bool has_runtime_part(const Json&);
 // "1.5", "true"; the error says that a list is no text.
 Result<std::string> hcl_text(const Json&);
-Json hcl_number(double);  // A whole number, if it is one.
-// Calls a function of HCL: upper("a").
+Json hcl_number(double);                  // A whole number, if it is one.
+Result<Json> hcl_to_number(const Json&);  // Also takes "1.5".
+Result<bool> hcl_truth(const Json&);      // Also takes "true".
+Json hcl_set(Json list);                  // Sorts it, and drops repetitions.
+// Calls a function of HCL: upper("a"). It fails with `unsupported` where Nomad may have a value.
 Result<Json> call_hcl_function(const std::string& name, const std::vector<Json>& arguments);
 
 struct HclDocument {

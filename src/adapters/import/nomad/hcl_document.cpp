@@ -21,16 +21,22 @@ class HclWriter {
   Result<Json> evaluated(const HclExpression& expression, const std::string& place) {
     auto value = evaluator_.evaluate(expression);
     for (std::string& what : evaluator_.take_missing()) {
-      problems_.push_back({place, std::move(what)});
+      problems_.push_back(fatal_finding(place, std::move(what)));
     }
     return value;
+  }
+
+  // Many jobs have a random value in `meta` only to be deployed again.
+  void report(const std::string& place, const Error& error) {
+    const bool is_optional = error.code == Errc::unsupported && place.find("/meta/") != place.npos;
+    problems_.push_back({.place = place, .what = error.context, .is_fatal = !is_optional});
   }
 
   void write_body(const HclBody& body, const std::string& place) {
     for (const HclAttribute& attribute : body.attributes) {
       auto value = evaluated(attribute.value, pointer(place, attribute.name));
       builder_.key(attribute.name);
-      if (!value) problems_.push_back({pointer(place, attribute.name), value.error().context});
+      if (!value) report(pointer(place, attribute.name), value.error());
       builder_.value(value ? *std::move(value) : Json(), attribute.line);
     }
     std::vector<std::string> written;
@@ -84,22 +90,21 @@ class HclWriter {
     };
     const HclExpression* items = attribute("for_each");
     if (content == block.body.blocks.end() || items == nullptr) {
-      return problems_.push_back({place, "needs for_each and content"});
+      return problems_.push_back(fatal_finding(place, "needs for_each and content"));
     }
     const auto list = evaluated(*items, place);
     if (!list || !list->is_structured()) {
       return problems_.push_back(
-          {place, list ? "has a for_each that is no list" : list.error().context});
+          fatal_finding(place, list ? "has a for_each that is no list" : list.error().context));
     }
     const HclExpression* iterator = attribute("iterator");
     const std::string name = iterator == nullptr ? type_of(block) : iterator->name;
-    std::size_t index = 0;
-    for (auto item = list->begin(); item != list->end(); ++item, ++index) {
-      const Json key = list->is_object() ? Json(item.key()) : Json(index);
-      evaluator_.with(name, {{"key", key}, {"value", *item}}, [&] {
+    for (const auto& [key, value] : evaluator_.entries_of(*items, *list)) {
+      evaluator_.with(name, {{"key", key}, {"value", value}}, [&] {
         Json label;
         if (const HclExpression* labels = attribute("labels")) {
           const auto all = evaluated(*labels, place);
+          if (!all) report(place, all.error());
           if (all && all->is_array() && !all->empty()) label = all->front();
         }
         write_block(content->body, label, block.line, pointer(place, count++));

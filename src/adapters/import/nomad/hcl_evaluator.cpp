@@ -39,6 +39,27 @@ const HclExpression* attribute_of(const HclBody& body, std::string_view name) {
   return found == body.attributes.end() ? nullptr : &found->value;
 }
 
+const HclBody* declaration_of(const HclBody& file, const std::string& variable) {
+  for (const HclBlock& block : file.blocks) {
+    if (block.type == "variable" && !block.labels.empty() && block.labels.front() == variable)
+      return &block.body;
+  }
+  return nullptr;
+}
+
+// Returns "string" for string and "string", and "list" for list(string).
+std::string name_of_type(const HclExpression& type) {
+  if (type.kind == Kind::literal && type.value.is_string()) return type.value.get<std::string>();
+  return type.name;
+}
+
+// A variable without a type has that of its default.
+std::string type_of_default(const Json& value) {
+  if (value.is_number()) return "number";
+  if (value.is_boolean()) return "bool";
+  return value.is_structured() ? "any" : "string";
+}
+
 std::size_t size_of(const Json& value) {
   constexpr std::size_t text_part = 64;
   std::size_t size = 1;
@@ -60,7 +81,7 @@ Result<std::string> hcl_text(const Json& value) {
   if (value.is_string()) return value.get<std::string>();
   if (value.is_null()) return hcl_error("a part of the text is null");
   if (value.is_structured()) return hcl_error("a list or an object is no part of a text");
-  return marathon::printed(value);
+  return marathon::printed(value.is_number_float() ? hcl_number(value.get<double>()) : value);
 }
 
 // Values that refer to each other twice grow exponentially, so copies count.
@@ -146,19 +167,146 @@ Result<Json> HclEvaluator::referred(const HclExpression& expression) {
 }
 
 Result<Json> HclEvaluator::variable(const std::string& name) {
-  for (const HclBlock& block : file_.blocks) {
-    const bool is_declared =
-        block.type == "variable" && !block.labels.empty() && block.labels.front() == name;
-    if (!is_declared) continue;
-    const auto given = sources_.variables.find(name);
-    if (given != sources_.variables.end()) return copy_of(given->second);
-    const HclExpression* otherwise = attribute_of(block.body, "default");
-    if (otherwise != nullptr) return evaluate(*otherwise);
+  if (const auto known = variables_.find(name); known != variables_.end())
+    return known->second ? Result<Json>(copy_of(*known->second)) : known->second;
+  const HclBody* declaration = declaration_of(file_, name);
+  if (declaration == nullptr) {
+    missing_.push_back("uses the variable " + name + ", which the file does not declare");
+    return Json("${var." + name + "}");
+  }
+  if (!sources_.texts.contains(name) && !sources_.variables.contains(name) &&
+      attribute_of(*declaration, "default") == nullptr) {
     missing_.push_back("needs a value of the variable " + name + ": --var " + name + "=VALUE");
     return Json("${var." + name + "}");
   }
-  missing_.push_back("uses the variable " + name + ", which the file does not declare");
-  return Json("${var." + name + "}");
+  Result<Json> value = given_value(name, *declaration);
+  if (const HclExpression* type = attribute_of(*declaration, "type"); value && type != nullptr)
+    value = converted(*std::move(value), *type);
+  if (value) {
+    variables_.insert_or_assign(name, value);  // Its conditions refer to it.
+    if (auto valid = validate(name, *declaration); !valid) value = valid.error();
+  }
+  // No `try` hides a wrong value, because Nomad checks it before the job.
+  if (!value)
+    value = Error{Errc::unsupported, "uses the variable " + name + ": " + value.error().context};
+  variables_.insert_or_assign(name, value);
+  return value;
+}
+
+// A text of the user is an expression only if the variable's type is a collection.
+Result<Json> HclEvaluator::given_value(const std::string& name, const HclBody& declaration) {
+  const HclExpression* otherwise = attribute_of(declaration, "default");
+  const auto text = sources_.texts.find(name);
+  if (text == sources_.texts.end()) {
+    const auto given = sources_.variables.find(name);
+    return given != sources_.variables.end() ? copy_of(given->second) : evaluate(*otherwise);
+  }
+  std::string type = "string";
+  if (const HclExpression* declared = attribute_of(declaration, "type")) {
+    type = name_of_type(*declared);
+  } else if (otherwise != nullptr) {
+    const auto usual = evaluate(*otherwise);
+    if (usual) type = type_of_default(*usual);
+  }
+  if (type == "string" || type == "number" || type == "bool")
+    return converted(text->second, {.kind = Kind::reference, .name = type});
+  const auto expression = parse_hcl_expression(text->second);
+  auto value = expression ? evaluate(*expression) : Result<Json>(expression.error());
+  if (value && !(expression->kind == Kind::reference || expression->kind == Kind::member))
+    return value;
+  return hcl_error("'" + text->second + "' is no value of HCL; put texts in quotes");
+}
+
+Result<Json> HclEvaluator::converted(Json value, const HclExpression& type) {
+  const std::string name = name_of_type(type);
+  if (value.is_null() || name == "any") return value;
+  if (name == "number") return hcl_to_number(value);
+  if (name == "string") {
+    const auto text = hcl_text(value);
+    return text ? Result<Json>(Json(*text)) : text.error();
+  }
+  if (name == "bool") {
+    const auto truth = hcl_truth(value);
+    return truth ? Result<Json>(Json(*truth)) : truth.error();
+  }
+  const bool is_list = name == "list" || name == "set" || name == "tuple";
+  if (!is_list && name != "map" && name != "object") return hcl_error("its type is not known");
+  if (is_list ? !value.is_array() : !value.is_object())
+    return hcl_error(marathon::printed(value) + " is no " + name);
+  if (type.parts.empty()) return value;
+  const HclExpression& inner = type.parts.front();
+  if (name == "object") {
+    Json object = Json::object();
+    for (std::size_t i = 0; i + 1 < inner.parts.size(); i += 2) {
+      const std::string key = name_of_type(inner.parts[i]);
+      if (!value.contains(key)) return hcl_error("its object lacks " + key);
+      auto member = converted(std::move(value[key]), inner.parts[i + 1]);
+      if (!member) return member;
+      object[key] = *std::move(member);
+    }
+    return object;
+  }
+  if (name == "tuple" && inner.parts.size() != value.size())
+    return hcl_error("its tuple has another length");
+  std::size_t index = 0;
+  for (Json& item : value) {
+    auto one = converted(std::move(item), name == "tuple" ? inner.parts[index++] : inner);
+    if (!one) return one;
+    item = *std::move(one);
+  }
+  if (name == "set") return *sets_.insert(hcl_set(std::move(value))).first;
+  return value;
+}
+
+// A condition that cannot be evaluated here passes, because the value itself is right.
+Result<void> HclEvaluator::validate(const std::string& name, const HclBody& declaration) {
+  for (const HclBlock& block : declaration.blocks) {
+    const HclExpression* condition = attribute_of(block.body, "condition");
+    if (block.type != "validation" || condition == nullptr) continue;
+    const auto holds = evaluate(*condition);
+    if (!holds || *holds != false) continue;
+    const HclExpression* message = attribute_of(block.body, "error_message");
+    const auto text = message == nullptr ? Result<Json>(Json()) : evaluate(*message);
+    return hcl_error(text && text->is_string() ? text->get<std::string>() : name + " is not valid");
+  }
+  return {};
+}
+
+// False if the expression certainly yields a list, which may equal a set.
+bool HclEvaluator::may_be_set(const HclExpression& expression, std::size_t depth) const {
+  if (expression.kind == Kind::list || expression.kind == Kind::for_list ||
+      expression.kind == Kind::each_member)
+    return false;
+  if (expression.kind == Kind::call)
+    return marathon::has_word("toset try lookup element coalesce", expression.name);
+  if (expression.kind != Kind::member || expression.parts.front().kind != Kind::reference ||
+      depth > locals_depth_max)
+    return true;
+  const std::string_view root = root_of(expression);
+  if (const HclBody* declaration =
+          root == "var" ? declaration_of(file_, expression.name) : nullptr) {
+    const HclExpression* type = attribute_of(*declaration, "type");
+    return type != nullptr && name_of_type(*type) == "set";
+  }
+  for (const HclBlock& block : file_.blocks) {
+    const bool is_local = root == "local" && block.type == "locals";
+    if (const HclExpression* found = is_local ? attribute_of(block.body, expression.name) : nullptr)
+      return may_be_set(*found, depth + 1);
+  }
+  return true;
+}
+
+std::vector<std::pair<Json, Json>> HclEvaluator::entries_of(const HclExpression& expression,
+                                                            const Json& collection) const {
+  const bool is_set = sets_.contains(collection) && may_be_set(expression, 0);
+  std::vector<std::pair<Json, Json>> entries;
+  for (auto item = collection.begin(); item != collection.end(); ++item) {
+    entries.emplace_back(collection.is_object() ? Json(item.key())
+                         : is_set               ? *item
+                                                : Json(entries.size()),
+                         *item);
+  }
+  return entries;
 }
 
 Result<Json> HclEvaluator::local(const std::string& name) {
@@ -233,25 +381,22 @@ Result<Json> HclEvaluator::operation(const HclExpression& expression) {
   if (!right) return right;
   const std::string& sign = expression.name;
   if (has_runtime_part(*left) || has_runtime_part(*right)) {
-    return hcl_error("has an operator '" + sign + "' for a value that only the task knows");
+    return Error{Errc::unsupported,
+                 "has an operator '" + sign + "' for a value that only the task knows"};
   }
   if (sign == "==") return Json(*left == *right);
   if (sign == "!=") return Json(*left != *right);
-  const auto is_true = [](const Json& value) { return value == true || value == "true"; };
-  if (sign == "!") return Json(!is_true(*left));
-  if (sign == "&&") return Json(is_true(*left) && is_true(*right));
-  if (sign == "||") return Json(is_true(*left) || is_true(*right));
-  // Texts that are numbers count as such.
-  const auto number_of = [](const Json& value) {
-    Findings problems;
-    const Json object = {{"value", value}};
-    const double number = ObjectReader(object, "", problems).number("value", 0);
-    return problems.empty() && !value.is_null() ? number : std::nan("");
-  };
-  const double a = number_of(*left);
-  const double b = number_of(*right);
-  if (std::isnan(a) || std::isnan(b))
-    return hcl_error("has the operator '" + sign + "' for a text");
+  if (sign == "!" || sign == "&&" || sign == "||") {
+    const auto first = hcl_truth(*left);
+    const auto second = is_unary ? first : hcl_truth(*right);
+    if (!first || !second) return (first ? second : first).error();
+    return Json(sign == "!" ? !*first : sign == "&&" ? *first && *second : *first || *second);
+  }
+  const auto first = hcl_to_number(*left);
+  const auto second = hcl_to_number(*right);
+  if (!first || !second) return hcl_error("has the operator '" + sign + "' for a text");
+  const auto a = first->get<double>();
+  const auto b = second->get<double>();
   if (sign == "<") return Json(a < b);
   if (sign == ">") return Json(a > b);
   if (sign == "<=") return Json(a <= b);
@@ -271,10 +416,11 @@ Result<Json> HclEvaluator::chosen(const HclExpression& expression) {
   auto condition = evaluate(expression.parts.front());
   if (!condition) return condition;
   if (has_runtime_part(*condition)) {
-    return hcl_error("depends on a condition that only the task knows");
+    return Error{Errc::unsupported, "depends on a condition that only the task knows"};
   }
-  const bool is_true = *condition == true || *condition == "true";
-  return evaluate(expression.parts[is_true ? 1 : 2]);
+  const auto is_true = hcl_truth(*condition);
+  if (!is_true) return is_true.error();
+  return evaluate(expression.parts[*is_true ? 1 : 2]);
 }
 
 Result<Json> HclEvaluator::repeated(const HclExpression& expression) {
@@ -288,7 +434,9 @@ Result<Json> HclEvaluator::repeated(const HclExpression& expression) {
   const auto add = [&] {
     if (expression.parts.size() > value_at + 1) {
       last = evaluate(expression.parts[value_at + 1]);
-      if (!last || *last == false || *last == "false") return;
+      const auto is_kept = last ? hcl_truth(*last) : Result<bool>(last.error());
+      if (!is_kept) return void(last = is_kept.error());
+      if (!*is_kept) return;
     }
     Result<Json> key = is_list ? Result<Json>(Json()) : evaluate(expression.parts[1]);
     if (!key) return void(last = std::move(key));
@@ -297,15 +445,15 @@ Result<Json> HclEvaluator::repeated(const HclExpression& expression) {
     if (is_list) return result.push_back(*last);
     const auto name = hcl_text(*key);
     if (!name) return void(last = name.error());
+    if (result.contains(*name)) return void(last = hcl_error("has the key " + *name + " twice"));
     result[*name] = *last;
   };
-  std::size_t index = 0;
-  for (auto item = items->begin(); item != items->end() && last; ++item, ++index) {
-    const Json key = items->is_object() ? Json(item.key()) : Json(index);
+  for (const auto& entry : entries_of(expression.parts.front(), *items)) {
+    if (!last) break;
     if (expression.second_name.empty()) {
-      with(expression.name, *item, add);
+      with(expression.name, entry.second, add);
     } else {
-      with(expression.name, key, [&] { with(expression.second_name, *item, add); });
+      with(expression.name, entry.first, [&] { with(expression.second_name, entry.second, add); });
     }
   }
   if (!last) return last;
@@ -316,9 +464,9 @@ Result<Json> HclEvaluator::called(const HclExpression& expression) {
   std::vector<Json> arguments;
   for (const HclExpression& part : expression.parts) {
     auto argument = evaluate(part);
-    // These two are for values that may not exist.
+    // These two are for values that may not exist, unlike those that only Nomad can compute.
     const bool is_optional = expression.name == "try" || expression.name == "can";
-    if (!argument && is_optional) continue;
+    if (!argument && is_optional && argument.error().code != Errc::unsupported) continue;
     if (!argument) return argument;
     if (expression.name == "try") return argument;
     const bool is_last = &part == &expression.parts.back();
@@ -328,6 +476,7 @@ Result<Json> HclEvaluator::called(const HclExpression& expression) {
       arguments.push_back(*std::move(argument));
     }
   }
+  if (expression.name == "try") return hcl_error("has a 'try' whose values all fail");
   if (expression.name == "can") return Json(arguments.size() == expression.parts.size());
   if (expression.name == "file" && sources_.read_file && arguments.size() == 1) {
     const auto path = hcl_text(arguments.front());
@@ -335,7 +484,9 @@ Result<Json> HclEvaluator::called(const HclExpression& expression) {
     if (!text) return std::move(text).error();
     return Json(*std::move(text));
   }
-  return call_hcl_function(expression.name, arguments);
+  auto result = call_hcl_function(expression.name, arguments);
+  if (result && expression.name == "toset") sets_.insert(*result);
+  return result;
 }
 
 }  // namespace cluster::importing

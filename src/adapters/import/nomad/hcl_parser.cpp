@@ -342,6 +342,14 @@ class HclParser : HclScanner {
     return joined(std::move(literal), std::move(parts));
   }
 
+  // Other texts with "%{", such as patterns of Logstash, are literal in earlier versions of Nomad.
+  bool is_directive() const {
+    if (!rest().starts_with("%{")) return false;
+    std::string_view words = rest().substr(2, 40);
+    words.remove_prefix(std::min(words.find_first_not_of("~ "), words.size()));
+    return words.starts_with("if ") || words.starts_with("for ");
+  }
+
   // Reads one character, or "${...}".
   void read_template_part(std::string& literal, std::vector<HclExpression>& parts, int depth) {
     if (rest().starts_with("$${") || rest().starts_with("%%{")) {
@@ -349,18 +357,27 @@ class HclParser : HclScanner {
       at_ += 3;
       return;
     }
+    if (is_directive()) {
+      parts.push_back({.value = std::exchange(literal, {})});
+      parts.push_back({.kind = Kind::call, .name = "%{ ... }"});
+    }
     if (!rest().starts_with("${") || *failures_left_ == 0) {
       literal += text_[at_++];
       return;
     }
     const std::size_t begin = at_;
     at_ += 2;
-    if (peek() == '~') ++at_;
+    if (peek() == '~') {
+      ++at_;
+      literal.erase(literal.find_last_not_of(" \t\r\n") + 1);
+    }
     HclExpression value = across_lines([&] { return read_expression(depth + 1); });
     skip_lines();
-    if (peek() == '~') ++at_;
+    const bool strips = peek() == '~';
+    if (strips) ++at_;
     if (is_right_ && peek() == '}') {
       ++at_;
+      while (strips && std::isspace(static_cast<unsigned char>(peek())) != 0) ++at_;
       parts.push_back({.value = std::exchange(literal, {})});
       parts.push_back(std::move(value));
       return;
