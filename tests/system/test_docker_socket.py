@@ -130,12 +130,11 @@ class LocalCluster(DockerApiTest):
         self.call("POST", f"/images/{self.registry.image}/tag?repo=pulled", status=201)
         output = self.build("FROM pulled\nCOPY word /\nENV A=a\n", t="base", labels='{"by": "test"}')
         self.assertIn(" : FROM pulled", output)
-        self.assertIn("without their set-id bits", output)
         self.assertIn("Successfully tagged base:latest", output)
         text = "ARG TAG\nFROM base:$TAG AS pulled\nENV B=b\nFROM pulled\nCOPY --from=base /word /copy\nENV C=c\n"
         self.assertIn("Successfully", self.build(text, t="app:1", buildargs='{"TAG": "latest", "UNSET": null}'))
         self.assertEqual(self.output_of(self.create("cat /copy; echo $A$B$C; stat -c %a /word", Image="app:1")),
-                         "hello\nabc\n1755\n")
+                         "hello\nabc\n5755\n")
 
         self.assertIn("errorDetail", self.build("FROM scratch\nCOPY missing /\n", t="base"))
         self.assertIn("The command '/bin/sh -c exit 3' returned a non-zero code: 3", self.build("FROM pulled\nRUN exit 3"))

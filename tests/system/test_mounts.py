@@ -232,6 +232,50 @@ services:
                                  "--set", 'secrets=[{"name": "word", "file": "/word", "mode": "0444"}]',
                                  "--", "sh", "-c", "echo $WORD $(stat -c %a /word)"), "hello 444")
 
+    def build_steps(self, name, steps, *options):
+        shutil.copytree(self.base / "image/root", self.base / name / "root", symlinks=True, dirs_exist_ok=True)
+        self.write(f"{name}/Dockerfile", "FROM scratch AS base\nCOPY root /\nENV PATH=/bin\n" + "\n".join(steps))
+        return self.cluster("build", name, name, *options, cwd=self.base)
+
+    def shown_by(self, built, script):
+        self.assertEqual(0, built.returncode, built.stderr)
+        return self.ok("run", "--image", built.stdout.strip(), "--", "sh", "-c", script).split()
+
+    def test_a_step_with_a_bind_mount_sees_the_current_files_without_the_ignored(self):
+        self.write("bound/.dockerignore", "# secrets\n**/.env\nlogs\n!logs/kept\n/root/none\n")
+        for name in (".env", "app/.env", "logs/old", "logs/kept"):
+            self.write(f"bound/{name}", "")
+        steps = ["FROM base AS made", "COPY app/a /a", "FROM base AS unused", "RUN --mount=from=absent,target=/m false",
+                 "FROM base AS one", "RUN --mount=type=bind,from=made,source=/a,target=/m cat /m > /stage",
+                 "FROM base", "RUN --mount=source=fixed,target=/m cat /proc/sys/kernel/random/uuid > /once",
+                 "RUN --mount=type=bind,target=/m,rw \\", "  cd /m; cat app/a > /context; echo .e* app/.e* logs/* > /seen; : > fixed",
+                 "COPY --from=one /stage /"]
+        self.write("bound/fixed", "text")
+        results = []
+        for version in "121":
+            self.write("bound/app/a", version + "\n")
+            results.append(self.shown_by(self.build_steps("bound", steps), "cat /once /stage /context /seen"))
+
+            self.assertEqual([results[0][0], version, version, ".e*", "app/.e*", "logs/kept"], results[-1])
+        self.assertEqual("text", (self.base / "bound/fixed").read_text())
+        self.assertEqual(*(self.build_steps("bound", steps).stdout for _ in range(2)))
+
+    def test_a_build_keeps_set_id_bits_or_fails(self):
+        self.write("modes/tools/su", "")
+        (self.base / "modes/tools/su").chmod(0o6755)
+
+        built = self.build_steps("modes", ["COPY tools /a", 'COPY --chown=7:7 ["tools/s*", "/b/"]'])
+
+        self.assertEqual(["6755:0", "6755:7"], self.shown_by(built, "stat -c %a:%u /a/su /b/su"))
+        self.assertIn("set-id bits of tools/su", self.build_steps("modes", ["ADD . /a"]).stderr)
+        self.write("modes/.dockerignore", "tools")
+        self.assertEqual(0, self.build_steps("modes", ["ADD . /a"]).returncode)
+
+    def test_a_bind_mount_of_onbuild_is_refused(self):
+        built = self.build_steps("inherited", ["ONBUILD RUN --mount=type=bind,target=/m true", "FROM base", "ENV A=1"])
+
+        self.assertIn("comes from ONBUILD", built.stderr)
+
     def test_a_failed_build_says_why(self):
         self.write("broken/Dockerfile", "FROM scratch\nCOPY absent /\n")
         for context, text in (("broken", "absent"), ("nowhere", "is no directory")):

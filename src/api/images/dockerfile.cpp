@@ -148,4 +148,40 @@ std::vector<DockerfileImage> images_in_dockerfile(std::string_view text,
   return images;
 }
 
+std::string DockerfileStep::expand(std::string_view name) const {
+  return expand_build_word(name, variables);
+}
+
+std::vector<DockerfileStage> stages_in_dockerfile(std::string_view text,
+                                                  const BuildVariables& arguments) {
+  std::vector<DockerfileStage> stages;
+  BuildVariables global;
+  BuildVariables local;
+  for (std::string_view rest = text.substr(text.starts_with("\xEF\xBB\xBF") ? 3 : 0);
+       !rest.empty();) {
+    const Instruction words = take_instruction(rest);
+    if (words.empty()) break;
+    const auto plain = std::find_if(words.begin() + 1, words.end(),
+                                    [](std::string_view word) { return !word.starts_with("--"); });
+    DockerfileStep step{.command = lower_case(words.front()),
+                        .offset = static_cast<std::size_t>(words.front().data() - text.data()),
+                        .options = Instruction(words.begin() + 1, plain),
+                        .arguments = Instruction(plain, words.end())};
+    if (step.command == "arg") {
+      declare_build_variables(step.arguments, arguments, stages.empty() ? global : local);
+    } else if (step.command == "from" && !step.arguments.empty()) {
+      local = global;
+      stages.push_back({.name = step.arguments.size() >= 3 ? lower_case(step.arguments[2]) : "",
+                        .offset = step.offset,
+                        .inputs = {expand_build_word(step.arguments.front(), local)}});
+    } else if (!stages.empty()) {
+      step.variables = local;
+      for (const std::string_view source : sources_in_options(step.options))
+        stages.back().inputs.push_back(step.expand(source));
+      stages.back().steps.push_back(std::move(step));
+    }
+  }
+  return stages;
+}
+
 }  // namespace cluster::agentlib

@@ -1,4 +1,5 @@
-// Finds the images that a Dockerfile uses. The builder reports errors of syntax.
+// Finds the stages of a Dockerfile, and the images that it uses. The builder reports errors of
+// syntax.
 #pragma once
 
 #include <cstddef>
@@ -20,5 +21,26 @@ struct DockerfileImage {
 std::vector<DockerfileImage> images_in_dockerfile(
     std::string_view text, const std::map<std::string, std::string>& arguments,
     std::string_view target);
+
+// The views point into the Dockerfile.
+struct DockerfileStep {
+  std::string command{};  // It is in lower case.
+  std::size_t offset = 0;
+  std::vector<std::string_view> options{};  // These are the first words, which begin with "--".
+  std::vector<std::string_view> arguments{};
+  std::map<std::string, std::string> variables{};  // It has these values of ARG.
+
+  std::string expand(std::string_view name) const;  // For the name of a stage or an image.
+};
+
+struct DockerfileStage {
+  std::string name{};  // It is in lower case, and may be empty.
+  std::size_t offset = 0;
+  std::vector<std::string> inputs{};  // The stages, images and contexts that it names.
+  std::vector<DockerfileStep> steps{};
+};
+
+std::vector<DockerfileStage> stages_in_dockerfile(
+    std::string_view text, const std::map<std::string, std::string>& arguments);
 
 }  // namespace cluster::agentlib

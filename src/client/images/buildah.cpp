@@ -19,8 +19,10 @@
 #include "api/images/image_layout.hpp"
 #include "api/model/image_pins.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/files/own_tree.hpp"
 #include "base/files/subprocess.hpp"
 #include "base/files/whole_file.hpp"
+#include "client/images/docker_semantics.hpp"
 
 namespace cluster::transfers {
 namespace {
@@ -80,13 +82,12 @@ class Buildah {
       : build_(build), options_(options), is_cancelled_(is_cancelled), layout_(layout) {}
 
   Result<void> run() {
-    const auto arguments = build_arguments();
-    if (!arguments) return arguments.error();
-    warn_about_set_id_file();
-    if (auto built = call(*arguments); !built) return built;
+    const auto prepared = prepare();
+    if (!prepared) return prepared.error();
+    const auto id = build_for_id(*prepared);
+    if (!id) return id.error();
+    layout_.local_id = *id;
     const std::string& directory = layout_.directory;
-    const std::string id = agentlib::read_file(directory + "/id").value_or("");
-    layout_.local_id = id.substr(id.find(':') + 1);
     auto pushed = call({"push", "--quiet", "--format=oci", "--digestfile=" + directory + "/digest",
                         layout_.local_id, "oci:" + directory + ":built"});
     if (!pushed) return pushed;
@@ -100,12 +101,28 @@ class Buildah {
   }
 
  private:
-  Result<std::vector<std::string>> build_arguments() {
+  Result<ImageBuild> prepare() {
+    auto read = with_dockerfile_text(build_);
+    if (!read || is_remote_context(read->context) || read->dockerfile_text.empty()) return read;
+    is_rewritten_ = true;
+    auto changed = with_docker_semantics(
+        *read, layout_.directory, [this](const ImageBuild& part) { return build_for_id(part); });
+    return changed && *changed == *read ? build_ : changed;
+  }
+
+  Result<std::string> build_for_id(const ImageBuild& build) {
+    const auto arguments = build_arguments(build);
+    if (!arguments) return arguments.error();
+    if (auto built = call(*arguments); !built) return built.error();
+    const std::string id = agentlib::read_file(layout_.directory + "/id").value_or("");
+    return id.substr(id.find(':') + 1);
+  }
+
+  Result<std::vector<std::string>> build_arguments(const ImageBuild& build) {
     std::error_code ignored;
-    const bool is_remote = is_remote_context(build_.context);
-    if (auto found = check_build_context(build_.context); !found) return found.error();
+    const bool is_remote = is_remote_context(build.context);
     const std::filesystem::path context =
-        is_remote ? "" : std::filesystem::absolute(build_.context, ignored);
+        is_remote ? "" : std::filesystem::absolute(build.context, ignored);
     // The cache of --layers makes an unchanged context yield the same digest. Only Docker's format
     // supports SHELL and ONBUILD.
     std::vector<std::string> all{"build", "--layers", "--force-rm", "--format=docker",
@@ -115,38 +132,33 @@ class Buildah {
     };
     using Texts = std::map<std::string, std::string>;
     for (const auto& [option, text] :
-         Texts{{"file", build_.dockerfile_text}, {"registries-conf", registries_with_default()}}) {
+         Texts{{"file", build.dockerfile_text}, {"registries-conf", registries_with_default()}}) {
       if (text.empty()) continue;
       if (const int code = agentlib::write_file(layout_.directory, option, text, {}))
         return agentlib::system_error("write to " + layout_.directory, code);
       add(option, layout_.directory + "/" + option);
     }
-    if (build_.dockerfile_text.empty() && !build_.dockerfile.empty())
-      add("file", (context / build_.dockerfile).string());
+    if (build.dockerfile_text.empty() && !build.dockerfile.empty())
+      add("file", (context / build.dockerfile).string());
     // A text that replaces a Dockerfile keeps the ignore file beside it.
-    for (const char* ending : {".containerignore", ".dockerignore"}) {
-      const auto file = context / (build_.dockerfile + ending);
-      if (!is_remote && !build_.dockerfile_text.empty() && !build_.dockerfile.empty() &&
-          std::filesystem::exists(file, ignored))
-        add("ignorefile", file.string());
-    }
-    add("target", build_.target);
-    add("platform", build_.platform);
-    for (const auto& [name, value] : build_.arguments) add("build-arg", name + "=" + value);
-    for (const auto& [name, value] : build_.labels) add("label", name + "=" + value);
-    for (const auto& [name, value] : build_.contexts) add("build-context", name + "=" + value);
-    for (const auto& [id, file] : build_.secrets) add("secret", "id=" + id + ",src=" + file);
+    if (!is_remote && !build.dockerfile_text.empty()) add("ignorefile", own_ignore_file(build));
+    add("target", build.target);
+    add("platform", build.platform);
+    for (const auto& [name, value] : build.arguments) add("build-arg", name + "=" + value);
+    for (const auto& [name, value] : build.labels) add("label", name + "=" + value);
+    for (const auto& [name, value] : build.contexts) add("build-context", name + "=" + value);
+    for (const auto& [id, file] : build.secrets) add("secret", "id=" + id + ",src=" + file);
     const auto limits = without_configured(limits_that_cannot_rise());
     if (!limits) return limits.error();
     for (const std::string& limit : *limits) add("ulimit", limit);
-    if (build_.no_cache) all.emplace_back("--no-cache");
-    if (build_.pull) all.emplace_back("--pull=always");
+    if (build.no_cache) all.emplace_back("--no-cache");
+    if (build.pull) all.emplace_back("--pull=always");
     if (variable_or("BUILDAH_ISOLATION", "").empty() && !agentlib::has_program("crun") &&
         !agentlib::has_program("runc")) {
       take_line("neither crun nor runc is installed, so RUN steps are isolated only by chroot");
       add("isolation", "chroot");
     }
-    all.push_back(is_remote ? build_.context : context.string());
+    all.push_back(is_remote ? build.context : context.string());
     return all;
   }
 
@@ -163,25 +175,6 @@ class Buildah {
       return line.find(limit.substr(0, limit.find('=') + 1)) != std::string::npos;
     });
     return limits;
-  }
-
-  // Docker keeps these bits. The search is limited, because ignored directories may be huge.
-  void warn_about_set_id_file() {
-    namespace fs = std::filesystem;
-    constexpr int entries_max = 20'000;
-    std::error_code error;
-    fs::recursive_directory_iterator entry(build_.context,
-                                           fs::directory_options::skip_permission_denied, error);
-    for (int seen = 0; !error && entry != fs::end(entry) && seen < entries_max; ++seen) {
-      const fs::file_status status = entry->symlink_status(error);
-      if (fs::is_regular_file(status) &&
-          (status.permissions() & (fs::perms::set_uid | fs::perms::set_gid)) != fs::perms::none) {
-        return take_line("[Warning] buildah copies files such as " +
-                         entry->path().filename().string() +
-                         " without their set-id bits; use COPY --chmod");
-      }
-      entry.increment(error);
-    }
   }
 
   // The conversion to OCI drops a HEALTHCHECK, so such an image gets its configuration back.
@@ -228,8 +221,14 @@ class Buildah {
     }
     const auto process = agentlib::Subprocess::start(command);
     if (!process) return process.error();
-    if (!read_output((*process)->output()))
-      return Error{Errc::cancelled, "the build was cancelled"};
+    const bool is_complete = read_output((*process)->output());
+    if (has_unprepared_mount_) {
+      return Error{
+          Errc::unsupported,
+          "buildah may give a RUN step with a bind mount outdated or ignored files if it "
+          "comes from ONBUILD or a URL; build a local directory whose Dockerfile has the step"};
+    }
+    if (!is_complete) return Error{Errc::cancelled, "the build was cancelled"};
     if ((*process)->finish()) return {};
     std::string text = "buildah has failed:";
     for (const std::string& line : last_lines_) text += "\n  " + line;
@@ -259,6 +258,7 @@ class Buildah {
   void take_line(const std::string& line) {
     constexpr std::size_t unseen_lines_max = 20;
     if (line.empty()) return;
+    has_unprepared_mount_ |= is_unprepared_mount(line, is_rewritten_);
     if (options_.on_output) options_.on_output(line);
     last_lines_.push_back(line);
     if (last_lines_.size() > (options_.on_output ? 1 : unseen_lines_max)) last_lines_.pop_front();
@@ -269,13 +269,14 @@ class Buildah {
   const std::function<bool()>& is_cancelled_;
   ImageLayout& layout_;
   std::deque<std::string> last_lines_;
+  bool is_rewritten_ = false;
+  bool has_unprepared_mount_ = false;
 };
 
 }  // namespace
 
 ImageLayout::~ImageLayout() {
-  std::error_code ignored;
-  if (!directory.empty()) std::filesystem::remove_all(directory, ignored);
+  if (!directory.empty()) agentlib::remove_own_tree(directory);
 }
 
 Result<std::unique_ptr<ImageLayout>> new_image_layout() {
