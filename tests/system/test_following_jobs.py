@@ -1,4 +1,5 @@
 """`run --detach`, `wait`, the filters of `jobs`, and the commands that show the cause of a failure."""
+import http.client
 import json
 import unittest
 import urllib.request
@@ -74,6 +75,16 @@ class FollowingJobs(ClusterTest):
         done = self.cluster("result", "half", "--json")
         self.assertEqual((done.returncode, [row["input"] for row in json.loads(done.stdout)]), (1, ["1"]))
         self.assertIn("1 of 2 tasks succeeded", done.stderr)
+
+    def test_a_download_is_whole_or_breaks_off(self) -> None:
+        job = self.detach("large", "head -c 40000000 /dev/zero; truncate -s 500M file")
+        self.cluster("wait", job, check=True)
+        url = f"http://{address_of(self.cluster)}/cluster/v1/tasks/jobs/{job}.main.0.1/download?path="
+        with urllib.request.urlopen(url + "stdout", timeout=60) as rotated:
+            self.assertEqual(len(rotated.read()), 40_000_000)
+        with urllib.request.urlopen(url + "file", timeout=60) as download:
+            next(Path(self.cluster.directory).glob(f"agent-1/**/{job}*/sandbox/file")).unlink()
+            self.assertRaises((http.client.IncompleteRead, ConnectionResetError), download.read)
 
     def test_a_time_limit_shows_the_task_that_it_interrupts(self):
         jobs = [self.detach("hung", "echo stuck; exec sleep 600", "--cpus", "0.1", "--set", f"{limit}=5s")

@@ -158,15 +158,19 @@ Result<SandboxFilePart> SandboxFiles::read(const std::string& path, std::uint64_
     return Error{Errc::invalid_argument, path + " is no regular file"};
   }
   SandboxFilePart part{.offset = offset, .size = static_cast<std::uint64_t>(status.st_size)};
-  if (offset >= part.size) return part;
   if (place->below == "stdout" || place->below == "stderr") {
-    // The agent releases old output, which then reads as zeros.
+    // The file is only the newest part of the output, and the agent releases old output.
+    const auto parts = open_parts(place->sandbox, place->below.c_str());
+    if (!parts) return parts.error();
+    if (!parts->empty()) part.size = parts->back().end();
+    if (offset >= part.size) return part;
     auto log = read_log(place->sandbox, place->below.c_str(), offset, size_max);
     if (!log) return std::move(log).error();
     part.data = log->data.view();
     part.offset = log->offset;
     return part;
   }
+  if (offset >= part.size) return part;
   part.data.resize(static_cast<std::size_t>(std::min<std::uint64_t>(size_max, part.size - offset)));
   const ssize_t read =
       ::pread(file->get(), part.data.data(), part.data.size(), static_cast<off_t>(offset));

@@ -35,21 +35,29 @@ class SandboxFileSource final : public Source<Bytes> {
       request_.framework = task->key.framework;
       request_.task = task->key.task;
     }
-    if (left_ == 0) co_return std::optional<Bytes>();
+    if (left_ == 0) co_return end();
     request_.size_max = static_cast<std::uint32_t>(std::min(left_, sandbox_chunk_max));
     const auto chunk = co_await call.ask_agent<wire::LogChunk>(agent_, request_);
     if (!chunk) co_return chunk.error();
-    if (chunk->data.empty()) co_return std::optional<Bytes>();
+    has_gap_ = has_gap_ || chunk->offset > request_.offset;
+    if (chunk->data.empty()) co_return end();
     request_.offset = chunk->offset + chunk->data.size();
     left_ -= chunk->ended ? left_ : std::min<std::uint64_t>(left_, chunk->data.size());
     co_return std::optional(chunk->data);
   }
 
  private:
+  Result<std::optional<Bytes>> end() const {
+    if (!has_gap_) return std::optional<Bytes>();
+    return Error{Errc::truncated,
+                 request_.path + " is not complete: its agent did not keep all of the output"};
+  }
+
   const std::string name_;
   admin::AgentTarget agent_;
   wire::ReadFile request_;
   std::uint64_t left_;
+  bool has_gap_ = false;
 };
 
 }  // namespace

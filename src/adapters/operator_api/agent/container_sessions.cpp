@@ -280,11 +280,14 @@ void ContainerSessions::follow(const std::shared_ptr<Follower>& follower, bool s
   ask(read, [this, follower, standard_error, type, &offset](const wire::AdminBody& answer) {
     if (follower->is_gone) return;
     const auto* chunk = answer.get_if<wire::LogChunk>();
-    if (chunk != nullptr) {
-      offset = chunk->offset + chunk->data.size();
-      send_data(*follower->stream, follower->format, type, chunk->data);
+    // The protocol has no message for lost output. What was rotated before the request is none.
+    if (chunk == nullptr || (offset > 0 && chunk->offset > offset)) {
+      follower->is_gone = true;
+      return follower->stream->abort();
     }
-    if (chunk != nullptr && !chunk->ended) {
+    offset = chunk->offset + chunk->data.size();
+    send_data(*follower->stream, follower->format, type, chunk->data);
+    if (!chunk->ended) {
       after_sending(follower->stream,
                     [this, follower, standard_error] { follow(follower, standard_error); });
     } else if (--follower->open == 0) {

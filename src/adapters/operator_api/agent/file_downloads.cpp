@@ -58,8 +58,9 @@ void FileDownloads::on_piece(Downloads::iterator download,
   if (!piece && !download->stream) {
     download->reply->respond(refusal(status_of_file(piece.error().code), piece.error().context));
   }
-  if (!piece) {
-    if (download->stream) download->stream->close();
+  // A rotated log begins with what is kept, but must have no hole.
+  if (!piece || (download->stream && piece->offset > download->offset)) {
+    if (download->stream) download->stream->abort();
     downloads_.erase(download);
     return;
   }

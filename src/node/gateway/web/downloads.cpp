@@ -43,6 +43,8 @@ void Downloads::pass_on(const Pointer& download, Result<wire::LogChunk> chunk) {
   if (!chunk) {
     return download->stream ? download->stream->abort() : download->call.refuse(chunk.error());
   }
+  // A rotated log begins with what is kept, but must have no hole.
+  if (download->stream && chunk->offset > download->next.offset) return download->stream->abort();
   std::string data(chunk->data.view());
   download->next.offset = chunk->offset + data.size();
   if (!download->stream) {
