@@ -40,6 +40,16 @@ class TeamImages(team_cluster.TeamTest):
         self.assertIn("shop~cluster/registry-auth", self.alice.refused(*run(image)))
         self.bob(*run(image))
 
+    def test_the_secret_of_the_default_project_serves_no_team(self) -> None:
+        image, digest = self.registry.image, self.registry.push("payroll")
+        self.registry.login = "b3BzOnB3"
+        logins = json.dumps({"auths": {self.host: {"auth": self.registry.login}}})
+        self.admin("secrets", "set", "cluster/registry-auth", input=logins)
+        self.addCleanup(self.admin, "secrets", "remove", "cluster/registry-auth")
+        run = ("run", "--cpus", "0.05", "--mem", "32", "--image")
+        self.admin(*run, f"{image}@{digest}", "--", "/bin/sleep", "0")
+        self.assertIn("cannot pull", self.alice.refused(*run, f"{image}@{digest}", "--", "/bin/sleep", "0"))
+
     @unittest.skipUnless(HAS_ADAPTERS, "needs the importers")
     def test_members_deploy_several_compose_files_from_their_own_checkouts(self):
         self.registry.push("public")

@@ -281,6 +281,8 @@ std::string find_credentials(std::string_view auth_file, const ImageName& name) 
   return from_base64(text_of(member(nearest_login(logins, name), "auth"))).value_or(std::string());
 }
 
+bool has_logins(std::string_view auth_file) { return !logins_in(parse(auth_file)).empty(); }
+
 bool is_auth_file(std::string_view text) { return parse(text).is_object(); }
 
 std::string merge_logins(std::string_view preferred, std::string_view trusted,

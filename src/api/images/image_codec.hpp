@@ -63,6 +63,7 @@ std::string decode_registry_token(std::string_view json);
 std::string find_credentials(std::string_view auth_file, const ImageName& name);
 // True if the text is a JSON object, as such a file is.
 bool is_auth_file(std::string_view text);
+bool has_logins(std::string_view auth_file);
 // Joins two such files for a pull of this image, which may use a mirror. Credential helpers are
 // programs, so only `trusted` can name them.
 std::string merge_logins(std::string_view preferred, std::string_view trusted, const ImageName&);

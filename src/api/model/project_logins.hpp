@@ -1,6 +1,7 @@
 // Adds a project's credentials for registries to those of the cluster, for their way to an agent.
 #pragma once
 
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -9,6 +10,11 @@ namespace cluster {
 struct ProjectLogins {
   std::string owner{};  // The project's name and id. Empty: there are no logins.
   std::string file{};   // As `docker login` writes it.
+  // The cluster's logins, and the images that agents have pulled with them, serve a team only for
+  // the repositories of `shared_images`.
+  bool is_of_team = false;
+  std::set<std::string> shared_images{};
+  bool cluster_has_logins = false;  // Then images that release 1.1 has cached may be private.
 };
 
 // Agents of release 1.0 find only the cluster's logins in the result. They would share a private

@@ -16,6 +16,7 @@
 #include "master/parts/task_tokens.hpp"
 #include "master/parts/volume_claims.hpp"
 #include "master/state/job_lookup.hpp"
+#include "master/state/registry_shares.hpp"
 #include "master/state/task_secrets.hpp"
 
 namespace cluster::master {
@@ -34,6 +35,12 @@ bool spec_has_image(const Bytes& spec) {
   const auto has_image = [](const auto& part) { return !part.image.empty(); };
   return task &&
          (has_image(task->settings) || std::ranges::any_of(task->settings.containers, has_image));
+}
+
+std::string role_of_pull(const ClusterState& state, const TaskRecord& task) {
+  if (const StageSpec* stage = registry::stage_of(state.tables(), task.job)) return role_of(*stage);
+  const FrameworkRecord* framework = state.find(task.key.framework);
+  return framework == nullptr ? "" : framework->role;
 }
 
 Result<std::vector<wire::TaskSecret>> open_secrets(const Parts& parts, const AgentId& agent,
@@ -69,7 +76,8 @@ std::string problem_of_secrets(const Parts& parts, const AgentId& agent,
          " is on another machine and its connection is not encrypted; secrets need TLS (--certs)";
 }
 
-Bytes registry_credentials_for(const Parts& parts, const AgentId& agent, std::string_view project) {
+Bytes registry_credentials_for(const Parts& parts, const AgentId& agent, std::string_view project,
+                               std::string_view role) {
   if (!parts.agents.session_of(agent)) return {};
   const auto secret_of = [&](std::string_view owner) {
     TaskSettings settings;
@@ -77,13 +85,20 @@ Bytes registry_credentials_for(const Parts& parts, const AgentId& agent, std::st
     const auto values = open_secrets(parts, agent, settings);
     return values ? values->front().value : Bytes();
   };
+  ProjectLogins logins;
   const Bytes own = project.empty() ? Bytes() : secret_of(project);
-  if (own.empty()) return secret_of({});
-  const auto record = documents::projects.find(parts.state, project);
-  if (!record) return secret_of({});
-  const ProjectLogins logins{.owner = record->name + project_separator + record->id,
-                             .file = std::string(own.view())};
-  return Bytes(with_project_logins(secret_of({}).view(), logins));
+  if (const auto record = documents::projects.find(parts.state, project); record && !own.empty())
+    logins = {.owner = record->name + project_separator + record->id,
+              .file = std::string(own.view())};
+  const std::string team = registry::team_of_pull(parts.state, project, role);
+  if (team.empty())
+    return logins.owner.empty() ? secret_of({})
+                                : Bytes(with_project_logins(secret_of({}).view(), logins));
+  logins.is_of_team = true;
+  logins.shared_images = registry::images_shared_with(parts.state, team);
+  logins.cluster_has_logins = parts.state.secrets().contains(rules::registry_secret);
+  const Bytes common = logins.shared_images.empty() ? Bytes() : secret_of({});
+  return Bytes(with_project_logins(common.view(), logins));
 }
 
 void send_task(Timestamp at, const Parts& parts, const TaskRecord& task, bool is_known,
@@ -112,9 +127,11 @@ void send_task(Timestamp at, const Parts& parts, const TaskRecord& task, bool is
   if (stage != nullptr && stage->settings.secrets.empty() && !has_logins) return;
   const Bytes spec = task.own_spec();
   const TaskSettings settings = settings_with_secrets(spec);
-  const Bytes credentials = has_logins && spec_has_image(spec)
-                                ? registry_credentials_for(parts, task.agent, project)
-                                : Bytes();
+  // Without any logins, a team is still kept from the images that earlier ones have pulled.
+  const bool needs_logins = (has_logins || !is_known) && spec_has_image(spec);
+  const std::string role = needs_logins ? role_of_pull(parts.state, task) : "";
+  const Bytes credentials =
+      needs_logins ? registry_credentials_for(parts, task.agent, project, role) : Bytes();
   if (is_known && settings.secrets.empty() && credentials.empty()) return;
   wire::RunTask run{.framework = task.key.framework,
                     .task = task.key.task,
@@ -126,10 +143,14 @@ void send_task(Timestamp at, const Parts& parts, const TaskRecord& task, bool is
   }
   if (!credentials.empty()) {
     // The task itself may use the cluster's secret, and earlier agents know only that name.
-    const Bytes common =
-        has_own_logins ? registry_credentials_for(parts, task.agent, {}) : credentials;
-    if (!common.empty()) run.secrets.push_back({rules::registry_secret, common});
-    if (has_own_logins) run.secrets.push_back({rules::joined_registry_secrets, credentials});
+    const bool is_of_team = !registry::team_of_pull(parts.state, project, role).empty();
+    if (!is_of_team) {
+      const Bytes common =
+          has_own_logins ? registry_credentials_for(parts, task.agent, {}, {}) : credentials;
+      if (!common.empty()) run.secrets.push_back({rules::registry_secret, common});
+    }
+    if (has_own_logins || is_of_team)
+      run.secrets.push_back({rules::joined_registry_secrets, credentials});
   }
   if (!is_known) parts.activity.on_sent(at, task.key);
   effects.send(session, wire::AgentMessage(std::move(run)));

@@ -13,9 +13,10 @@ namespace cluster::master {
 // Says why the agent cannot get the secrets that a task with these settings uses; empty if it can.
 std::string problem_of_secrets(const Parts&, const AgentId&, const TaskSettings&);
 
-// Returns the value of `rules::registry_secret`, joined with that of the project. It is empty if
-// there is none, or the agent cannot get it.
-Bytes registry_credentials_for(const Parts&, const AgentId&, std::string_view project);
+// Returns what work of this project and role gets of `rules::registry_secret`, joined with the
+// project's own secret. It is empty if the agent needs to know nothing.
+Bytes registry_credentials_for(const Parts&, const AgentId&, std::string_view project,
+                               std::string_view role);
 
 // Tells the agent to run a committed task. If a secret is missing by now, the task ends as
 // `dropped`. With `is_known`, the agent has reported the task, and gets only the secrets again.

@@ -9,6 +9,7 @@
 #include "api/model/importance.hpp"
 #include "base/check.hpp"
 #include "master/state/project_gate.hpp"
+#include "master/state/registry_shares.hpp"
 #include "master/state/revisions.hpp"
 #include "master/state/task_network.hpp"
 
@@ -97,7 +98,12 @@ void RegistryApply::on(const RaiseFormat& command) {
   if (may_have_unmarked_gap) mark_audit_gap(tables_.audit.front().position - 1);
   state_.format_by_ = command.by;
   events_.push_back(ClusterEvent{.kind = Kind::format_raised, .message = command.by});
-  if (has_earlier_permissions) upgrade_permissions();
+  if (has_earlier_permissions) {
+    upgrade_permissions();
+    for (const auto& [name, images] : registry::registry_shares_of_stored_work(state_))
+      insert(tables_.documents,
+             DocumentRecord{.name = name, .value = Bytes(images), .revision = at_.value()});
+  }
 }
 
 // A refused command changed nothing, so it does not appear in the audit trail.

@@ -1,8 +1,16 @@
 // Secrets: values that operators store for tasks, encrypted by the masters' key.
+#include <sstream>
 #include <utility>
 
+#include "api/model/format.hpp"
+#include "api/wire/spec_codec.hpp"
+#include "base/task/framework_names.hpp"
+#include "base/task/registry_secret.hpp"
 #include "base/task/secret_name.hpp"
+#include "master/state/access_objects.hpp"
 #include "master/state/apply.hpp"
+#include "master/state/registry_shares.hpp"
+#include "master/state/teams.hpp"
 
 namespace cluster {
 namespace {
@@ -55,7 +63,64 @@ void RegistryApply::on(const RemoveSecret& command) {
     return refuse({.secret = command.name}, "no such secret is stored");
   }
   erase(tables_.secrets, command.name);
+  while (command.name == rules::registry_secret) {
+    const auto share = tables_.documents.lower_bound(std::string(registry::registry_share_prefix));
+    if (share == tables_.documents.end() ||
+        !share->second.name.starts_with(registry::registry_share_prefix))
+      break;
+    erase(tables_.documents, std::string(share->second.name));
+  }
   events_.push_back(ClusterEvent{.kind = Kind::secret_changed, .secret = command.name});
 }
 
+namespace registry {
+
+std::string team_of_pull(const ClusterState& state, std::string_view project,
+                         std::string_view role) {
+  if (state.format() < format_of_safe_defaults) return {};
+  const std::string team = team_of_role(state.tables(), role);
+  return team.empty() ? team_of_project(state.tables(), project) : team;
+}
+
+std::set<std::string> images_shared_with(const ClusterState& state, const std::string& team) {
+  const DocumentRecord* share = state.documents().get(std::string(registry_share_prefix) + team);
+  std::istringstream lines(share == nullptr ? "" : std::string(share->value.view()));
+  std::set<std::string> images;
+  for (std::string image; std::getline(lines, image);) images.insert(image);
+  return images;
+}
+
+std::map<std::string, std::string> registry_shares_of_stored_work(const ClusterState& state) {
+  if (!state.secrets().contains(rules::registry_secret)) return {};
+  std::map<std::string, std::set<std::string>> images;  // By team.
+  const auto add = [&](std::string_view project, std::string_view role,
+                       const TaskSettings& settings) {
+    std::set<std::string>& its = images[team_of_pull(state, project, role)];
+    its.insert(settings.image);
+    for (const TaskContainer& container : settings.containers) its.insert(container.image);
+  };
+  const auto add_job = [&](std::string_view name, const JobSpec& job) {
+    for (const StageSpec& stage : job.stages)
+      add(project_of_name(name), role_of(stage), stage.settings);
+  };
+  for (const auto& [id, job] : state.jobs()) add_job(id.value(), job.spec);
+  for (const auto& schedule : documents::schedules.all(state))
+    add_job(schedule.key(), scheduled_job_of(*schedule));
+  for (const auto& [key, task] : state.tasks()) {
+    const FrameworkRecord* framework = task.job ? nullptr : state.find(key.framework);
+    if (framework == nullptr) continue;
+    if (const auto spec = wire::decode_task_spec(task.own_spec().view()))
+      add(project_of_framework(key.framework.value()), framework->role, spec->settings);
+  }
+  std::map<std::string, std::string> shares;
+  for (const auto& [team, its] : images) {
+    for (const std::string& image : its) {
+      if (!team.empty() && !image.empty() && image.find('\n') == std::string::npos)
+        shares[std::string(registry_share_prefix) + team] += image + "\n";
+    }
+  }
+  return shares;
+}
+
+}  // namespace registry
 }  // namespace cluster

@@ -436,6 +436,43 @@ TEST_CASE("an image that a project's login has pulled is cached for that project
   CHECK(text_of(cache.get(name, {}, logins(right, {"shop~3", "{}"}))) == "hello");
 }
 
+TEST_CASE("what the cluster's logins have pulled is closed to teams, except for their repositories",
+          "[images][cache]") {
+  if (!has_skopeo()) return;
+  RealRegistry registry;
+  if (!registry) {
+    MARK_SKIPPED("docker-registry is not installed");
+    return;
+  }
+  TestDirectory directory;
+  const TestImage source = small_image();
+  REQUIRE(registry.push(write_layout(source, directory.path() + "/layout"), "team/app:1"));
+  const std::string name = registry.host() + "/team/app:1";
+  const std::string right = contents_of(registry.auth_file());
+  const auto of_team = [&](const std::string& shared, bool has_logins = true) {
+    return cluster::with_project_logins(
+        has_logins ? right : "",
+        {.is_of_team = true, .shared_images = {shared}, .cluster_has_logins = has_logins});
+  };
+  auto options = cache_options(directory);
+  options.cached_on_auth_error = true;
+  ImageCache cache(options, {});
+  REQUIRE(text_of(cache.get(name, {}, right)) == "hello");
+
+  std::string refused = of_team(registry.host() + "/team/other:1");
+  SECTION("while the secret exists") {}
+  SECTION("after its removal") { refused = of_team("", false); }
+  SECTION("in the cache of release 1.1") {
+    REQUIRE(std::filesystem::remove_all(options.directory + "/access") > 1);
+  }
+
+  CHECK_FALSE(cache.get(name, {}, refused));
+  CHECK_FALSE(cache.get(name + "@" + source.digest, {}, refused));
+  CHECK_FALSE(cache.get("oci:/none@" + source.digest, {}, refused));
+  CHECK_FALSE(cache.inspect(name + "@" + source.digest, {}, refused));
+  CHECK(text_of(cache.get(name, {}, of_team(registry.host() + "/team/app:0"))) == "hello");
+}
+
 TEST_CASE("a registry that hangs delays a cached image only briefly", "[images][cache]") {
   if (!has_skopeo()) return;
   TestDirectory directory;

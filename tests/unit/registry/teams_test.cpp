@@ -1,6 +1,8 @@
 // Tests to which team things belong, and what the removal of a team does to the state.
 #include "master/state/teams.hpp"
 
+#include "api/model/format.hpp"
+#include "master/state/registry_shares.hpp"
 #include "tests/unit/registry/world.hpp"
 
 namespace cluster::test {
@@ -65,6 +67,29 @@ TEST_CASE("one entry ends a team's grants and tokens, and its quota outlasts its
   world.set_shop(TeamState::removed);
   CHECK(world.state.roles().size() == 1);
   world.refusal(SetWeight{"shop/a", Scalar::whole(2)});
+}
+
+TEST_CASE("teams of release 1.1 keep the images of their jobs until the logins are removed",
+          "[registry][teams]") {
+  TeamWorld world;
+  const auto submit = [&](const std::string& name, const std::string& image) {
+    JobSpec job = job_spec(name, {stage("main", 1, 1)});
+    job.stages[0].settings.role = "shop";
+    job.stages[0].settings.image = image;
+    REQUIRE(world.kinds(SubmitJob{job, wall(1)}).front() != Kind::refused);
+  };
+  world.apply(SetSecret{.secret = {.name = "cluster/registry-auth", .value = {"k", Bytes("x")}}});
+  submit("before", "corp/shop:1");
+  CHECK(registry::team_of_pull(world.state, "shop", "shop").empty());
+
+  world.apply(RaiseFormat{.format = registry::format_of_safe_defaults});
+  submit("after", "corp/payroll:1");
+
+  CHECK(registry::team_of_pull(world.state, "shop", "shop") == "shop");
+  CHECK(registry::images_shared_with(world.state, "shop") == std::set<std::string>{"corp/shop:1"});
+  CHECK(registry::images_shared_with(world.state, "shopping").empty());
+  world.apply(RemoveSecret{"cluster/registry-auth"});
+  CHECK(registry::images_shared_with(world.state, "shop").empty());
 }
 
 TEST_CASE("a cluster has teams until the last one is deleted", "[registry][teams]") {

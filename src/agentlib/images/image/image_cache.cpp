@@ -94,11 +94,11 @@ Result<Image> ImageCache::get(const std::string& text, const PrepareCall& call,
 
 Result<Image> ImageCache::get_current(const std::string& text, const PrepareCall& call,
                                       std::string_view secret) {
-  if (text.starts_with(built_image_prefix)) return get_built(text, call);
+  if (text.starts_with(built_image_prefix)) return get_built(text, call, secret);
   const std::size_t at = text.rfind('@');
   const std::string digest = at == text.npos ? "" : text.substr(at + 1);
   if (!is_local_image(text) || !is_digest(digest)) return get_named(text, call, secret);
-  if (auto image = records_.load(digest)) return *std::move(image);
+  if (auto image = records_for(text, secret).load(digest)) return *std::move(image);
   auto image = get_named(text.substr(0, at), call, secret);
   if (!image || image->digest == digest) return image;
   // Another agent may still have it.
@@ -107,13 +107,14 @@ Result<Image> ImageCache::get_current(const std::string& text, const PrepareCall
                                  "; deploy the service again, or set pin_images = false"};
 }
 
-Result<Image> ImageCache::get_built(const std::string& text, const PrepareCall& call) {
+Result<Image> ImageCache::get_built(const std::string& text, const PrepareCall& call,
+                                    std::string_view secret) {
   const auto built = parse_built_image(text);
   if (!built || !options_.built) {
     return Error{Errc::invalid_argument,
                  "the image " + text + " is unknown; use the name that `cluster build` prints"};
   }
-  if (auto image = records_.load(built->digest)) return *std::move(image);
+  if (auto image = records_for(text, secret).load(built->digest)) return *std::move(image);
   return pulls_.run(text, call, [this, built, text](const PrepareCall& pulling) -> Result<Image> {
     pulling.on_progress("copying the image " + built->name);
     const auto layout = options_.built->fetch(*built, pulling.cancel);
@@ -145,7 +146,7 @@ Result<std::string> ImageCache::resolve(const std::string& text, const std::stop
                                         std::string_view secret) {
   const auto name = checked_name(text);
   if (!name) return name.error();
-  const auto login = registry_login_for(*name, secret, options_.auth_file);
+  const auto login = registry_login_for(*name, secret, options_.auth_file, options_.registry);
   if (!login) return login.error();
   if (!name->is_remote()) {
     if (const auto known = records_.find_name(*name); known && known->is_fresh)
@@ -179,9 +180,11 @@ Result<Image> ImageCache::get_named(const std::string& text, const PrepareCall& 
       return *std::move(image);
     }
   }
-  const auto login = registry_login_for(*name, secret, options_.auth_file);
+  const auto login = registry_login_for(*name, secret, options_.auth_file, options_.registry);
   if (!login) return login.error();
-  return pulls_.run(login->owner + to_string(*name), call,
+  const ImageUser& user = login->user;
+  const std::string kind{char('0' + int(user.finds)), user.has_cluster_logins ? '+' : '-'};
+  return pulls_.run(kind + user.owner + to_string(*name), call,
                     [this, name = *name, text, login](const PrepareCall& pulling) {
                       return pull_or_cached(name, text, *login, pulling);
                     });
@@ -189,23 +192,23 @@ Result<Image> ImageCache::get_named(const std::string& text, const PrepareCall& 
 
 Result<Image> ImageCache::pull_or_cached(const ImageName& name, const std::string& shown,
                                          const RegistryLogin& login, const PrepareCall& call) {
-  const ImageRecords records = records_.of(login.owner);
+  const ImageRecords records = records_.of(login.user);
   auto pulled = pull(name, shown, login, call);
   if (pulled) watch_.note(name.host, "");
   if (pulled || pulled.error().code == Errc::cancelled) return pulled;
   Error error = std::move(pulled).error();
   if (const auto at = error.context.find(login.auth_file);
       login.memory && at != std::string::npos) {
-    error.context.replace(at, login.auth_file.size(),
-                          "the secret " +
-                              qualified_name(project_of_name(login.owner), rules::registry_secret) +
-                              (options_.auth_file.empty() ? "" : " and " + options_.auth_file));
+    error.context.replace(
+        at, login.auth_file.size(),
+        "the secret " + qualified_name(project_of_name(login.user.owner), rules::registry_secret) +
+            (options_.auth_file.empty() ? "" : " and " + options_.auth_file));
   }
   const bool is_rejected = name.is_remote() && error.code == Errc::permission;
   const auto known =
       is_rejected || error.code == Errc::unreachable ? records.find_name(name) : std::nullopt;
   auto image = known ? records.load_any(known->digest) : std::nullopt;
-  if (image && is_rejected && login.owner.empty())
+  if (image && is_rejected && login.user.owner.empty())
     watch_.note(name.host, "rejects the agent's credentials");
   if (image && (!is_rejected || options_.cached_on_auth_error)) {
     logger_.warning("using an image that may be outdated", "image", shown, "why", error.context);
@@ -219,7 +222,7 @@ Result<Image> ImageCache::pull_or_cached(const ImageName& name, const std::strin
 
 Result<Image> ImageCache::pull(const ImageName& name, const std::string& shown,
                                const RegistryLogin& login, const PrepareCall& call) {
-  const ImageRecords records = records_.of(login.owner);
+  const ImageRecords records = records_.of(login.user);
   call.on_progress("pulling " + shown);
   const auto known = records.find_name(name);
   const bool is_cached = known && records.is_complete(known->digest);

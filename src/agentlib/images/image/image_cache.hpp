@@ -79,7 +79,8 @@ class ImageCache final : public CachedImages {
                                    const std::string& digest, const std::stop_token& cancel);
   Result<ImageName> source_of(const std::string& text, const std::string& digest,
                               const std::stop_token& cancel);
-  Result<Image> get_built(const std::string& text, const PrepareCall& call);
+  Result<Image> get_built(const std::string& text, const PrepareCall& call,
+                          std::string_view secret);
   Result<Image> get_named(const std::string& text, const PrepareCall& call,
                           std::string_view secret);
   Result<Image> pull_or_cached(const ImageName& name, const std::string& shown,

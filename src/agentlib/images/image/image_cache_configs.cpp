@@ -7,8 +7,10 @@
 namespace cluster::agentlib {
 
 ImageRecords ImageCache::records_for(const std::string& text, std::string_view secret) const {
-  const auto name = parse_image_name(text, options_.registry);
-  return records_.of(name ? private_owner_of(*name, secret) : "");
+  const std::string file = is_local_image(text) ? text.substr(0, text.rfind("@sha256:")) : text;
+  const auto name = parse_image_name(file, options_.registry);
+  return records_.of(user_of_image(name && !parse_built_image(text) ? *name : ImageName(), secret,
+                                   options_.registry));
 }
 
 Result<std::string> ImageCache::digest_in_use(const std::string& text,
@@ -56,7 +58,7 @@ Result<ImageConfig> ImageCache::published_config(const std::string& text, const 
   if (auto known = records_for(text, secret).load_config(digest)) return *std::move(known);
   const auto name = source_of(text, digest, cancel);
   if (!name) return name.error();
-  const auto login = registry_login_for(*name, secret, options_.auth_file);
+  const auto login = registry_login_for(*name, secret, options_.auth_file, options_.registry);
   if (!login) return login.error();
   return fetch_config(*name, *login, digest, cancel);
 }
@@ -69,7 +71,7 @@ Result<ImageConfig> ImageCache::fetch_config(const ImageName& name, const Regist
     return inspect_config(skopeo_options(name, login), name, stop);
   });
   if (!json) return json.error();
-  records_.of(login.owner).save_config(digest, *json);
+  records_.of(login.user).save_config(digest, *json);
   return decode_image_config(*json);
 }
 

@@ -41,24 +41,25 @@ std::string stamp_of(const ImageName& name) {
 ImageRecords::ImageRecords(std::string directory, LayerStore& layers, Clock::duration tag_age_max)
     : directory_(std::move(directory)), layers_(layers), tag_age_max_(tag_age_max) {
   std::error_code ignored;
-  for (const char* name : {"/names", "/manifests", "/directories", "/configs"}) {
+  for (const char* name : {"/names", "/manifests", "/directories", "/configs", "/access"}) {
     fs::create_directories(directory_ + name, ignored);
   }
 }
 
-ImageRecords ImageRecords::of(std::string owner) const {
+ImageRecords ImageRecords::of(ImageUser user) const {
   ImageRecords records = *this;
-  records.owner_ = std::move(owner);
+  records.user_ = std::move(user);
   return records;
 }
 
 std::string ImageRecords::file_of(const ImageName& name) const {
-  return sha256_hex(owner_ + to_string(name));
+  return sha256_hex(user_.owner + to_string(name));
 }
 
 // The name of a private file is no digest, so no image can name it.
 std::string ImageRecords::file_of(const std::string& digest) const {
-  return digest.substr(digest.find(':') + 1) + (owner_.empty() ? "" : "-" + sha256_hex(owner_));
+  return digest.substr(digest.find(':') + 1) +
+         (user_.owner.empty() ? "" : "-" + sha256_hex(user_.owner));
 }
 
 std::string ImageRecords::path_of(const ImageName& name) const {
@@ -128,7 +129,7 @@ std::optional<std::vector<std::string>> ImageRecords::layers_in(
 
 std::optional<Image> ImageRecords::read(const std::string& digest, bool accepts_earlier) const {
   const auto record = read_file(manifest_of(digest));
-  if (!record) return std::nullopt;
+  if (!record || !may_find(digest)) return std::nullopt;
   Image image{.digest = digest};
   auto holds = std::make_shared<std::vector<LayerStore::Hold>>();
   bool has_config = false;
@@ -162,6 +163,7 @@ std::optional<Image> ImageRecords::read(const std::string& digest, bool accepts_
 }
 
 Result<void> ImageRecords::save(const ImageName& name, const PulledImage& image) const {
+  if (auto noted = note_access(image.digest); !noted) return noted;
   if (!load(image.digest)) {
     if (auto saved = save_image(image); !saved) return saved;
   }
@@ -208,7 +210,7 @@ Result<void> ImageRecords::save_image(const PulledImage& image) const {
 Result<void> ImageRecords::save_name(const ImageName& name, const PulledImage& image) const {
   std::string meaning;
   put_field(meaning, "name", to_string(name));
-  if (!owner_.empty()) put_field(meaning, "owner", owner_);
+  if (!user_.owner.empty()) put_field(meaning, "owner", user_.owner);
   put_field(meaning, "digest", image.digest);
   put_field(meaning, "stamp", image.is_unconfirmed ? "unconfirmed" : stamp_of(name));
   if (!image.published.empty()) put_field(meaning, "published", image.published);
@@ -217,18 +219,34 @@ Result<void> ImageRecords::save_name(const ImageName& name, const PulledImage& i
 }
 
 std::optional<ImageConfig> ImageRecords::load_config(const std::string& digest) const {
+  if (!may_find(digest)) return std::nullopt;
   auto config =
       decode_image_config(read_file(directory_ + "/configs/" + file_of(digest)).value_or(""));
   return config ? std::optional(*std::move(config)) : std::nullopt;
 }
 
 void ImageRecords::save_config(const std::string& digest, std::string_view json) const {
-  write_file(directory_ + "/configs", file_of(digest), json, {});
+  if (note_access(digest)) write_file(directory_ + "/configs", file_of(digest), json, {});
+}
+
+bool ImageRecords::may_find(const std::string& digest) const {
+  if (!user_.owner.empty() || user_.finds == ImageUser::Finds::all) return true;
+  const auto access = read_file(directory_ + "/access/" + file_of(digest));
+  return access ? *access == "open" : user_.finds == ImageUser::Finds::not_closed;
+}
+
+// An image is open once anybody has got it without the cluster's logins.
+Result<void> ImageRecords::note_access(const std::string& digest) const {
+  const std::string folder = directory_ + "/access";
+  if (!user_.owner.empty() || read_file(folder + "/" + file_of(digest)) == "open") return {};
+  const int code = write_file(folder, file_of(digest), user_.has_cluster_logins ? "closed" : "open",
+                              {.durable = user_.has_cluster_logins});
+  return code == 0 ? Result<void>() : system_error("write to " + directory_, code);
 }
 
 bool ImageRecords::is_complete(const std::string& digest) const {
   const auto record = read_file(manifest_of(digest));
-  if (!record) return false;
+  if (!record || !may_find(digest)) return false;
   FieldReader fields(*record);
   std::string_view key;
   std::string_view manifest;
@@ -246,13 +264,14 @@ bool ImageRecords::names_complete_image(const std::string& record) const {
   std::string owner;
   for (std::string_view key, value; fields.next(key, value);) {
     if (key == "owner") owner = value;
-    if (key == "digest") return is_digest(value) && of(owner).is_complete(std::string(value));
+    if (key == "digest")
+      return is_digest(value) && of({.owner = owner}).is_complete(std::string(value));
   }
   return false;
 }
 
 void ImageRecords::forget_incomplete(Clock::time_point now, Clock::duration age_max) const {
-  for (const char* folder : {"/manifests", "/configs", "/names"}) {
+  for (const char* folder : {"/manifests", "/configs", "/names", "/access"}) {
     std::error_code error;
     for (fs::directory_iterator at(directory_ + folder, error), last; !error && at != last;
          at.increment(error)) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -24,6 +25,20 @@ struct PulledImage {
   bool is_unconfirmed = false;  // The registry was not asked whether the tag means this image.
 };
 
+// Describes for whom an image is looked up or pulled.
+struct ImageUser {
+  enum class Finds : std::uint8_t {
+    all,
+    not_closed,  // No image that has only been pulled with the cluster's logins.
+    only_open,   // Also none of release 1.1, which has not noted that.
+  };
+  // `ProjectLogins::owner` if the project has its own login for the image. Nobody else finds what
+  // it pulls, by name or by digest. Empty: it uses the common records.
+  std::string owner{};
+  bool has_cluster_logins = false;
+  Finds finds = Finds::all;
+};
+
 class ImageRecords {
  public:
   using Clock = std::chrono::system_clock;
@@ -31,9 +46,7 @@ class ImageRecords {
   // `tag_age_max` says how long a tag is taken to mean the same.
   ImageRecords(std::string directory, LayerStore& layers, Clock::duration tag_age_max);
 
-  // Returns the records of the images that a project has pulled with its own login. Nobody else
-  // finds them, by name or by digest. With an empty text, it returns the common records.
-  ImageRecords of(std::string owner) const;
+  ImageRecords of(ImageUser) const;
 
   struct KnownName {
     std::string digest;
@@ -70,12 +83,14 @@ class ImageRecords {
   std::optional<std::vector<std::string>> layers_in(std::string_view manifest, bool accepts_earlier,
                                                     std::vector<LayerStore::Hold>& holds) const;
   Result<void> save_image(const PulledImage& image) const;
+  bool may_find(const std::string& digest) const;
+  Result<void> note_access(const std::string& digest) const;
   bool names_complete_image(const std::string& record) const;
 
   const std::string directory_;
   LayerStore& layers_;
   const Clock::duration tag_age_max_;
-  std::string owner_;
+  ImageUser user_;
 };
 
 }  // namespace cluster::agentlib

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "agentlib/images/image/image_records.hpp"
 #include "api/images/image_name.hpp"
 #include "base/files/owned_file.hpp"
 
@@ -13,15 +14,15 @@ namespace cluster::agentlib {
 struct RegistryLogin {
   std::string auth_file{};              // Empty: there are no credentials.
   std::shared_ptr<OwnedFile> memory{};  // Holds those of the secret, which never reach a disk.
-  std::string owner{};                  // See `private_owner_of`.
+  ImageUser user{};
 };
 
-// Returns `ProjectLogins::owner` if the project has a login for this image, otherwise "".
-std::string private_owner_of(const ImageName&, std::string_view secret);
+// `registry` is the agent's default one.
+ImageUser user_of_image(const ImageName&, std::string_view secret, std::string_view registry);
 
 // Prefers `secret` (base/task/registry_secret.hpp) to the agent's file if it has an entry for the
 // image, and the project's entry to the cluster's.
 Result<RegistryLogin> registry_login_for(const ImageName&, std::string_view secret,
-                                         const std::string& agents_file);
+                                         const std::string& agents_file, std::string_view registry);
 
 }  // namespace cluster::agentlib

@@ -113,13 +113,14 @@ void ImageResolver::resolve(wire::AdminBody body, const master::Core& core,
   // Admission has checked this name. That of a submitted job is free text.
   const std::string project(
       project_of_name(deployment_in(body) != nullptr ? wanted.job.name : wanted.job.id.value()));
-  const auto sources = sources_for(wanted.job.name, project, core);
+  const auto sources = sources_for(wanted.job, project, core);
   // Clients of earlier versions repeat a request after three seconds, which must not restart the
   // wait.
   std::vector<std::string> key = images;
   key.push_back(wanted.job.name);
   key.push_back(with_volumes);
   key.push_back(project);
+  key.push_back(role_of(wanted.job));
   if (!waiting_.contains(key)) {
     ask(images, with_volumes, sources, [this, key](const VersionImages& found) {
       const auto all = waiting_.extract(key);
@@ -144,26 +145,27 @@ std::vector<ImageResolver::Source> ImageResolver::running_instances(
     const AgentRecord* agent = task == nullptr ? nullptr : state_.find(task->agent);
     if (agent == nullptr || !resolves_images(task->agent, core)) continue;
     if (core.status_of(*task).state != TaskState::running) continue;
-    sources.push_back({.agent = {task->agent, agent->endpoint},
-                       .task = instance.task.value(),
-                       .credentials = master::registry_credentials_for(
-                           core.parts(), task->agent, project_of_name(job.spec.id.value()))});
+    sources.push_back(
+        {.agent = {task->agent, agent->endpoint},
+         .task = instance.task.value(),
+         .credentials = master::registry_credentials_for(
+             core.parts(), task->agent, project_of_name(job.spec.id.value()), role_of(job.spec))});
   }
   return sources;
 }
 
 // Agents that run the service come first, because others may lack its credentials or files.
-std::vector<ImageResolver::Source> ImageResolver::sources_for(const std::string& service,
+std::vector<ImageResolver::Source> ImageResolver::sources_for(const JobSpec& wanted,
                                                               const std::string& project,
                                                               const master::Core& core) const {
   std::vector<Source> sources;
   const auto add = [&](const admin::AgentTarget& agent) {
     if (std::ranges::count(sources, agent, &Source::agent) == 0)
-      sources.push_back(
-          {.agent = agent,
-           .credentials = master::registry_credentials_for(core.parts(), agent.id, project)});
+      sources.push_back({.agent = agent,
+                         .credentials = master::registry_credentials_for(
+                             core.parts(), agent.id, project, role_of(wanted))});
   };
-  const ServiceRecord* known = documents::services.find(state_, service).understood();
+  const ServiceRecord* known = documents::services.find(state_, wanted.name).understood();
   const ServiceVersion* version = known != nullptr ? find_version(*known, known->current) : nullptr;
   if (const JobRecord* job = version == nullptr ? nullptr : state_.find(JobId(version->job))) {
     for (const Source& source : running_instances(*job, core)) add(source.agent);

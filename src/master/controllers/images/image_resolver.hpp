@@ -48,7 +48,7 @@ class ImageResolver final : public master::RequestResolver {
   using OnImages = std::function<void(const VersionImages&)>;
 
   std::vector<Source> running_instances(const JobRecord&, const master::Core&) const;
-  std::vector<Source> sources_for(const std::string& service, const std::string& project,
+  std::vector<Source> sources_for(const JobSpec& wanted, const std::string& project,
                                   const master::Core&) const;
   // The first source also lists the volumes of the image `with_volumes`, unless that is empty.
   void ask(const std::vector<std::string>& images, const std::string& with_volumes,
