@@ -2,10 +2,11 @@
 import http.client
 import json
 import ssl
+import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 import team_cluster
-from harness import SLOWNESS, until
+from harness import HAS_ADAPTERS, SLOWNESS, until
 
 API = "/cluster/v1/"
 
@@ -34,11 +35,42 @@ class AuditTest(team_cluster.TeamTest):
         for word in ("a b\n", "a b\n", "x" * 5000):
             self.alice("exec", "--token", token, "idle", "--", "echo", word)
 
-        self.entries("xxx...")
+        until(lambda: len(self.entries("exec on task")) == 3, 10, "all are audited")
         rows = self.entries("exec on task")
-        self.assertEqual([row["what"].partition(": ")[2] for row in rows],
-                         [r"echo 'a b\x0a'"] * 2 + ["echo " + "x" * 295 + "..."])
+        self.assertEqual([row["what"].partition(": ")[2] for row in rows], ["echo"] * 3)
         self.assertEqual({row["who"] for row in rows}, {f"alice (token {token.split('_')[1]})"})
+
+    def test_values_and_arguments_need_the_right_exec(self) -> None:
+        vera = self.invite("vera", "viewer")
+        rita = self.invite("rita", "view", "run", "--project", "shop")
+        common = {"env": {"A": "hunter2"}, "kill_grace": "0s", "cpus": 0.01}
+        for word in ("hunter2", "hunter2b"):
+            service = {"name": "db", "kind": "service", "command": ["sh", "-c", "exec sleep 600", f"-p{word}"]}
+            self.alice("deploy", "--force", "-", input=json.dumps(common | service))
+        self.addCleanup(self.alice, "kill", "db")
+        self.alice("submit", "-", input=json.dumps(common | {"name": "dump", "shell": "true -phunter2", "schedule": "0 0 1 1 *"}))
+        task = until(lambda: [one for one in self.alice.json("tasks") if one["id"].startswith("shop~db.2")
+                              and one["state"] == "running"], 30, "it runs")[0]["id"]
+        commands = [("job", "shop~db.2", "--file"), ("job", "shop~dump", "--file"), ("task", task, "--json"),
+                    ("versions", "shop~db", "--diff", "--show-values")]
+        paths = [API + "jobs/shop~db.2", API + f"tasks/jobs/{task}"]
+        paths += ["/projects/shop/v2/apps", "/projects/shop/v1/scheduler/jobs"] if HAS_ADAPTERS else []
+        for user, sees in ((self.alice, True), (vera, False)):
+            for route in commands + paths:
+                with self.subTest(user=user.name, route=route):
+                    text = user.http(route)[1] if isinstance(route, str) else user(*route).stdout
+                    self.assertEqual(("hunter2" in text, "(hidden)" in text), (sees, not sees), text)
+
+        self.assertIn('"exec"', rita.refused("deploy", "-", input=rita("job", "db", "--file").stdout))
+        self.assertIn('"exec"', rita.refused("export", "shop", "copy"))
+        self.alice("export", "shop", "copy")
+        self.assertEqual((self.alice.home / "copy/db.toml").stat().st_mode & 0o777, 0o600)
+
+    @unittest.skipUnless(HAS_ADAPTERS, "needs the importers")
+    def test_imported_files_are_private(self) -> None:
+        (self.bob.home / "compose.yaml").write_text('services: {db: {image: "db:1", environment: {A: hunter2}}}')
+        self.bob("import", "--dir", "jobs", "compose.yaml")
+        self.assertEqual((self.bob.home / "jobs/db.toml").stat().st_mode & 0o777, 0o600)
 
     def test_denials_of_one_user_do_not_hide_those_of_another(self):
         for _ in range(30):

@@ -27,6 +27,7 @@ ALLOWED: dict[str, dict[str, int]] = {
         "src/replog/forming/links.cpp": 1},
     "All masters must apply an entry alike, so the words are part of the state's format.": {
         "src/api/model/task_ends.hpp": 3, "src/master/state/apply_outputs.cpp": 3},
+    "Stored rows of the audit log have only their text.": {"src/api/model/hidden_values_json.cpp": 3},
     "The same process has marked the text with a constant.": {
         "src/adapters/marathon/api_defaults.cpp": 1, "src/agentlib/access_gate.cpp": 1,
         "src/agentlib/volumes/csi/external_volumes.cpp": 1, "src/master/state/revisions.cpp": 1,

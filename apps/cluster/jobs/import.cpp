@@ -1,4 +1,5 @@
 // `cluster import`: converts files of other systems to job files.
+#include <fcntl.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -6,7 +7,6 @@
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <map>
 #include <memory>
 #include <set>
@@ -55,13 +55,15 @@ Result<ImportRequest> request_of(const ImportOptions& options) {
 }
 
 Result<void> write_new_file(const std::string& path, const std::string& text) {
-  if (fs::exists(path)) {
+  // Job files have the values of variables, which may come from private files.
+  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+  if (file < 0 && errno == EEXIST) {
     return Error{Errc::already_exists, path + " exists; remove it or choose another directory"};
   }
-  std::ofstream file(path, std::ios::binary);
-  file << text;
-  file.close();
-  if (file) return {};
+  if (std::FILE* const stream = file < 0 ? nullptr : ::fdopen(file, "w")) {
+    const bool is_written = std::fwrite(text.data(), 1, text.size(), stream) == text.size();
+    if (std::fclose(stream) == 0 && is_written) return {};
+  }
   return Error{Errc::failed, path + ": cannot be written: " + std::strerror(errno)};
 }
 

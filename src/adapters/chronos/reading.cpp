@@ -7,6 +7,7 @@
 #include "adapters/marathon/team_scope.hpp"
 #include "api/calendar/times.hpp"
 #include "api/lists/text.hpp"
+#include "api/model/hidden_values.hpp"
 #include "base/text/lower_case.hpp"
 #include "cluster/project_names.hpp"
 #include "master/controllers/schedules/changes.hpp"
@@ -163,6 +164,11 @@ std::vector<ListedJob> list_jobs(const operators::View& view, const registry::Ca
       continue;
     places.emplace(record.key(), jobs.size());
     jobs.push_back(listed(*record));
+    if (!rights.allows(Right::exec, registry::object_of(*record))) {
+      Json& definition = jobs.back().definition;
+      const auto hidden = marathon::parse_json(json_without_values(marathon::printed(definition)));
+      definition = hidden ? *hidden : Json::object();
+    }
     if (const std::string its(project_of_name(record->name)); !is_own && !its.empty())
       jobs.back().name.insert(0, its + project_separator);
   }

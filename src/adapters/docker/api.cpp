@@ -8,6 +8,7 @@
 #include "adapters/docker/engine/routes.hpp"
 #include "adapters/docker/resources/resources.hpp"
 #include "adapters/docker/swarm/routes.hpp"
+#include "api/model/hidden_values.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::docker {
@@ -53,6 +54,9 @@ class DockerApi final : public hosting::OptionalApi {
   void handle(hosting::Exchange& exchange, const Scope& scope) override {
     auto reply = dispatch(exchange, scope);
     if (!reply) return exchange.respond(error_response(status_of(reply.error()), reply.error()));
+    if (exchange.request().method == "GET" && reply->content_type == "application/json" &&
+        !exchange.has_right(Right::exec))
+      reply->body = json_without_values(reply->body);
     if (reply->status != streamed_reply().status) exchange.respond(*std::move(reply));
   }
 

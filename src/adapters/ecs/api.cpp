@@ -10,6 +10,7 @@
 #include "adapters/ecs/operations.hpp"
 #include "adapters/ecs/signature.hpp"
 #include "api/model/aws_access_key.hpp"
+#include "api/model/hidden_values.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/random.hpp"
 #include "base/text/hex.hpp"
@@ -126,6 +127,8 @@ class EcsApi final : public hosting::OptionalApi {
     http::HttpResponse response = body ? http::HttpResponse{.content_type = ecs_content_type,
                                                             .body = marathon::printed(*body)}
                                        : error_response(0, body.error());
+    if (body && !exchange.has_right(Right::exec))
+      response.body = json_without_values(response.body);
     response.headers.emplace_back("x-amzn-RequestId", id);
     exchange.respond(std::move(response));
   }

@@ -47,6 +47,8 @@ class Exchange {
   virtual const http::HttpRequest& request() const = 0;
   // Fails with `permission` unless the caller has this right for the whole project.
   virtual Result<void> require(Right) const = 0;
+  // True if the caller has it for the project and for all of `records_of`. Nothing is audited.
+  virtual bool has_right(Right) const = 0;
   // Fails with `unsupported` unless the masters and the client use only this machine's loopback,
   // and with `permission` unless the caller is an admin and the owner. Then the caller's code may
   // run on the master.

@@ -62,6 +62,19 @@ class ServedRequest final : public Exchange {
   const ApiSetting& setting() const override { return enabled_.setting; }
   Result<void> require(Right right) const override { return require_for(project_, right); }
 
+  bool has_right(Right right) const override {
+    const auto check = [&](const MasterParts& parts) -> Result<void> {
+      const auto caller = parts.master.identify(sender_);
+      if (!caller) return caller.error();
+      for (const ProjectRecord& project : opened_projects_) {
+        auto allowed = check_project_right(parts.registry.state(), *caller, right, project);
+        if (!allowed) return allowed;
+      }
+      return {};
+    };
+    return master_.with_master(check).has_value();
+  }
+
   Result<void> require_local_admin() const override {
     const bool is_owner = is_from_owner();
     return master_.with_master([&](const MasterParts& parts) -> Result<void> {
@@ -97,6 +110,7 @@ class ServedRequest final : public Exchange {
     auto project = master_.with_master(select);
     if (!project && master_.catch_up(stop_.get_token())) project = master_.with_master(select);
     if (!project) return project.error();
+    opened_projects_.push_back(*project);
     return open_records(*project);
   }
 
@@ -185,6 +199,7 @@ class ServedRequest final : public Exchange {
       auto project = select_project(state, *caller, identity.project);
       if (!project) return audited(parts, *caller, project.error());
       project_ = *std::move(project);
+      opened_projects_.push_back(project_);
     }
     return master_.client_for(sender_,
                               !master_.tls() && !is_loopback(Endpoint{request_.address, 0}));
@@ -286,6 +301,7 @@ class ServedRequest final : public Exchange {
   std::string author_;  // Its name in the audit trail.
   mutable std::atomic<bool> is_write_audited_ = false;
   ProjectRecord project_;
+  std::vector<ProjectRecord> opened_projects_;
   registry::ShareHold share_;
   using UsedRights = std::map<Right, ProjectRecord>;  // Node thread only.
   const std::shared_ptr<UsedRights> used_rights_ = std::make_shared<UsedRights>();

@@ -10,6 +10,7 @@
 #include "adapters/marathon/team_scope.hpp"
 #include "adapters/mesos/task_message.hpp"
 #include "api/lists/text.hpp"
+#include "api/model/hidden_values.hpp"
 #include "base/task/app_task_id.hpp"
 #include "cluster/project_names.hpp"
 #include "master/driver.hpp"
@@ -153,21 +154,31 @@ AccessObject MarathonEvents::object_of_app(const std::string& project,
 void MarathonEvents::send(const std::string& project, const AppEvent& event) {
   if (!has_listeners()) return;
   const std::string json = json_of(event, parts_.host.wall_now());
-  const std::string text = "event: " + event.type + "\ndata: " + json + "\n\n";
+  const std::string hidden = json_without_values(json);
   std::vector<AccessObject> services;
   for (const std::string& service : event.services) {
     services.push_back(object_of_app(project, service));
   }
   if (event.fields.contains("callbackUrl")) services.emplace_back();  // For the whole cluster.
   if (!callbacks_.empty()) read_callbacks();                          // A token may have expired.
-  callbacks_.send(
-      json, [&](const auto& rights) { return may_see(rights, services); }, project);
+  const auto text_for = [&](const registry::CallerRights& rights) {
+    const auto may_exec = [&](const AccessObject& one) { return rights.allows(Right::exec, one); };
+    return std::ranges::all_of(services, may_exec) ? &json : &hidden;
+  };
+  for (const std::string* text : {&json, &hidden}) {
+    callbacks_.send(
+        *text,
+        [&](const auto& rights) { return may_see(rights, services) && text_for(rights) == text; },
+        project);
+  }
   for (auto one = listeners_.begin(); one != listeners_.end();) {
     const bool is_wanted =
         one->project == project &&
         (one->types.empty() || std::ranges::find(one->types, event.type) != one->types.end()) &&
         may_see(*one->rights, services);
-    const bool is_open = !is_wanted || one->stream->write(text);
+    const bool is_open =
+        !is_wanted ||
+        one->stream->write("event: " + event.type + "\ndata: " + *text_for(*one->rights) + "\n\n");
     one = is_open ? std::next(one) : listeners_.erase(one);
   }
 }

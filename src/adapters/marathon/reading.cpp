@@ -8,6 +8,7 @@
 #include "adapters/marathon/path_id.hpp"
 #include "adapters/marathon/stored_settings.hpp"
 #include "api/lists/text.hpp"
+#include "api/model/hidden_values.hpp"
 #include "cluster/project_names.hpp"
 #include "master/service_rules/instances.hpp"
 #include "master/state/access_objects.hpp"
@@ -205,6 +206,11 @@ Reading::Reading(const operators::View& view, const registry::CallerRights& righ
       add_task(app, *task, *jobs.at(task->job->job));
     }
     define(app);
+    if (app.is_foreign &&
+        !listed.allows(Right::exec, registry::object_of(view.state, row.record))) {
+      const auto hidden = parse_json(json_without_values(printed(app.definition)));
+      app.definition = hidden ? *hidden : Json::object();
+    }
     app.activity = activity_of(app);
     LatestChange change = latest_change(row.record, *app.version);
     app.deployment = std::move(change.id);

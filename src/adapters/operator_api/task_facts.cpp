@@ -6,6 +6,7 @@
 #include "adapters/operator_api/app_tasks.hpp"
 #include "adapters/operator_api/convert.hpp"
 #include "adapters/operator_api/spec_parts_codec.hpp"
+#include "api/model/hidden_values.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -24,6 +25,29 @@ void write_container(const TaskFacts& task, mesos::TaskStatus& to) {
   const std::string& address = task.address;
   if (address.empty()) return;
   to.mutable_container_status()->add_network_infos()->add_ip_addresses()->set_ip_address(address);
+}
+
+void hide_mesos_command(mesos::CommandInfo& command) {
+  if (command.has_value()) command.set_value(line_without_arguments(command.value()));
+  if (command.arguments_size() > 0) {
+    command.clear_arguments();
+    command.add_arguments(std::string(hidden_value));
+  }
+  command.clear_environment();
+  for (mesos::CommandInfo::URI& uri : *command.mutable_uris()) {
+    if (uri.value().find_first_of("?@") != std::string::npos)
+      uri.set_value(std::string(hidden_value));
+  }
+}
+
+// Takes a TaskInfo or an ExecutorInfo.
+template <class Info>
+void hide_mesos_values(Info& info) {
+  if (info.has_command()) hide_mesos_command(*info.mutable_command());
+  info.clear_data();
+  if (!info.container().has_docker()) return;
+  for (mesos::Parameter& one : *info.mutable_container()->mutable_docker()->mutable_parameters())
+    one.set_value(std::string(hidden_value));
 }
 
 }  // namespace
@@ -61,6 +85,14 @@ Submitted read_submitted(const TaskKey& key, const Bytes& spec) {
     task.mutable_executor()->mutable_executor_id()->set_value(parts.executor);
   }
   return submitted;
+}
+
+void hide_submitted_values(Submitted& submitted) {
+  mesos::TaskInfo& task = submitted.task;
+  hide_mesos_values(task);
+  if (task.health_check().has_command())
+    hide_mesos_command(*task.mutable_health_check()->mutable_command());
+  if (submitted.executor) hide_mesos_values(*submitted.executor->mutable_executor_info());
 }
 
 void write(const TaskFacts& task, mesos::Task& to) {

@@ -45,6 +45,8 @@ struct Submitted {
   TaskId process{};                                              // See `TaskFacts`.
 };
 Submitted read_submitted(const TaskKey&, const Bytes& spec);
+// Hides the values of variables and the arguments of commands: see api/model/hidden_values.hpp.
+void hide_submitted_values(Submitted&);
 
 void write(const TaskFacts&, mesos::Task&);
 

@@ -22,13 +22,16 @@ constexpr std::size_t shown_context = 40;  // Before the first difference of lon
 constexpr std::size_t random_word_min = 16;
 
 // The outermost key that `content_under` knows decides how the values below it are treated.
-enum class FieldContent : std::uint8_t { text, names, environment, opaque };
+enum class FieldContent : std::uint8_t { text, names, values, opaque };
 
 FieldContent content_under(std::string_view key) {
   static constexpr std::string_view names[] = {"after",   "aliases", "allow_from", "depends_on",
                                                "digest",  "image",   "name",       "role",
                                                "secrets", "sha256",  "source",     "target"};
-  if (key == "env" || key == "environment") return FieldContent::environment;
+  // All that `hide_values` hides.
+  if (key == "env" || key == "environment" || key == "command" || key == "shell" || key == "text" ||
+      key == "on_failure")
+    return FieldContent::values;
   // Other systems' APIs keep whole definitions in notes, with their environments.
   if (key == "notes" || key == "headers") return FieldContent::opaque;
   return std::ranges::count(names, key) > 0 ? FieldContent::names : FieldContent::text;
@@ -87,7 +90,7 @@ using FlatSpec = std::map<std::string, FlatField>;
 bool must_hide(const FlatField& field, bool shows_environment) {
   if (field.content == FieldContent::opaque || has_login(field.value)) return true;
   if (field.content == FieldContent::names) return false;
-  if (field.content == FieldContent::environment && !shows_environment) return true;
+  if (field.content == FieldContent::values && !shows_environment) return true;
   const bool has_text = field.value.find('"') != std::string::npos;
   return has_text && (mentions_credential(field.key) || mentions_credential(field.value) ||
                       has_random_word(field.value));

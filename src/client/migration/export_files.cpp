@@ -1,6 +1,7 @@
 #include "client/migration/export_files.hpp"
 
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -37,6 +38,9 @@ Result<void> write_export(const std::string& directory,
   if (error) return agentlib::system_error("create " + directory, error.value());
   if (!std::filesystem::is_empty(directory, error))
     return Error{Errc::already_exists, directory + " is not empty; name a new directory"};
+  // Job files have the values of variables, and uploads keep their own modes.
+  if (::chmod(directory.c_str(), 0700) != 0)
+    return agentlib::system_error("close " + directory + " to other users", errno);
   for (const auto& [path, stream] : uploads) {
     if (auto done = unpack_exported_upload(directory + "/" + path, stream); !done) return done;
   }
@@ -44,7 +48,9 @@ Result<void> write_export(const std::string& directory,
     const bool is_plain = name.find('/') == std::string::npos;
     const int code =
         is_plain ? agentlib::write_file(directory, name, text, {.exclusive = true}) : EINVAL;
-    if (code != 0) return agentlib::system_error("write " + directory + "/" + name, code);
+    const std::string path = directory + "/" + name;
+    if (code != 0 || ::chmod(path.c_str(), 0600) != 0)
+      return agentlib::system_error("write " + path, code != 0 ? code : errno);
   }
   return {};
 }

@@ -6,6 +6,7 @@
 
 #include "api/model/caller.hpp"
 #include "api/model/format.hpp"
+#include "api/model/hidden_values.hpp"
 #include "api/model/host_privileges.hpp"
 #include "api/model/job_file_move.hpp"
 #include "api/model/service_volumes.hpp"
@@ -208,7 +209,10 @@ std::optional<AuditRecord> row_of_report(Timestamp at, const Parts& parts, const
   const std::string change = report.change.substr(0, reported_change_size_max);
   const std::string what = report.task.empty() ? change + " on agent " + agent.value()
                                                : text_of(report, agent) + ": " + change;
-  return AuditRecord{.at = at.wall, .who = who->name, .what = what, .from = who->from};
+  return AuditRecord{.at = at.wall,
+                     .who = who->name,
+                     .what = audit_text_without_arguments(what),
+                     .from = who->from};
 }
 
 bool asks_about_reservations(const wire::AccessQuery& question) {

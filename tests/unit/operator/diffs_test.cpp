@@ -1,4 +1,5 @@
 #include "api/jobfile/spec_diff.hpp"
+#include "api/model/hidden_values.hpp"
 #include "cluster/client/listings.hpp"
 #include "master/controllers/services/requests/diff_query.hpp"
 #include "tests/catch.hpp"
@@ -51,6 +52,36 @@ TEST_CASE("a diff hides values that look like credentials", "[diff]") {
        {diff_of_files(plain, plain + setting), diff_of_files(plain + setting, plain)}) {
     CHECK_THAT(text, Catch::Contains("(hidden)") && !Catch::Contains("hunter2"));
   }
+}
+
+TEST_CASE("the definitions of other systems lose their values and arguments", "[diff]") {
+  const std::string definition = GENERATE(
+      R"({"cmd": "mysql -phunter2", "env": {"A": "hunter2", "B": {"secret": "b"}}})",
+      R"({"healthChecks": [{"command": {"value": "PW=hunter2 check"}}], "args": ["hunter2"]})",
+      R"({"containers": [{"exec": {"command": {"shell": "serve hunter2"}}}]})",
+      R"({"container": {"docker": {"parameters": [{"key": "env", "value": "A=hunter2"}]}}})",
+      R"([{"Spec": {"Env": ["A=hunter2"], "Healthcheck": {"Test": ["CMD", "hunter2"]}}}])",
+      R"({"environment": [{"name": "A", "value": "hunter2"}], "entryPoint": ["a", "hunter2"]})");
+
+  CHECK_THAT(json_without_values(definition),
+             Catch::Contains("(hidden)") && !Catch::Contains("hunter2"));
+}
+
+TEST_CASE("an audited command keeps only its program, also in rows of release 1.1", "[diff]") {
+  const auto shown = [](const std::string& text) {
+    const std::string start = "exec on task t of framework f: ";
+    const std::string once = audit_text_without_arguments(start + text);
+    CHECK(audit_text_without_arguments(once) == once);
+    return once.substr(start.size());
+  };
+
+  CHECK(shown("mysql -phunter2") == "mysql");
+  CHECK(shown("'mysql -phunter2'") == "mysql");
+  CHECK(shown("'PW=hunter2 mysql'") == "(hidden)");
+  CHECK(shown("(directory, user, command) '/a b' '' mysql -phunter2") ==
+        "(directory, user, command) '/a b' '' mysql");
+  CHECK(shown("(restore dump) mysql -phunter2") == "(restore dump) mysql");
+  CHECK(shown("(write files) /a") == "(write files) /a");
 }
 
 TEST_CASE("a diff shows where long values differ, and that a tag has moved", "[diff]") {

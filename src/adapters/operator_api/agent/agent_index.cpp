@@ -77,6 +77,7 @@ std::map<FrameworkId, AgentFramework> index_tasks(const std::vector<agentlib::Ta
     if (!framework.info.has_id())
       framework.info.set_role(spec->job ? "*" : allocation_role_of(*spec));
     Submitted submitted = read_submitted(row.key, row.spec);
+    hide_submitted_values(submitted);  // Only the masters show them, to those who may see them.
     if (submitted.executor) {
       if (submitted.executor->has_framework_info()) {
         framework.info = submitted.executor->framework_info();

@@ -6,6 +6,7 @@
 #include "adapters/operator_api/convert.hpp"
 #include "api/model/service.hpp"
 #include "master/operator/queries/tasks_of_view.hpp"
+#include "master/state/access_objects.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -30,6 +31,11 @@ auto framework_position(std::vector<wire::FrameworkRow>& rows, const FrameworkId
 }
 
 }  // namespace
+
+bool ClusterIndex::shows_values_of(const TaskRecord& task) const {
+  const FrameworkRecord* framework = view_.state.frameworks.get(task.key.framework);
+  return rights_.allows(Right::exec, registry::object_of(view_.state, task.job, framework));
+}
 
 ClusterIndex::ClusterIndex(const operators::View& view, registry::CallerRights rights)
     : view_(view),

@@ -64,6 +64,7 @@ class ClusterIndex {
 
   const operators::View& view() const { return view_; }
   const registry::CallerRights& rights() const { return rights_; }
+  bool shows_values_of(const TaskRecord&) const;  // The caller has the right `exec` for it.
   // Both are sorted by id.
   const std::vector<FrameworkEntry>& frameworks() const { return frameworks_; }
   const std::vector<AgentEntry>& agents() const { return agents_; }

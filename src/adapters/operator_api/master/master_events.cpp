@@ -252,6 +252,7 @@ void MasterEvents::on_task(Position at, const TaskKey& key) {
   if (record == nullptr || framework == nullptr) return;
   Submitted submitted = read_submitted(key, record->own_spec());
   if (submitted.executor) return;
+  hide_submitted_values(submitted);  // All subscribers get the same event.
   const JobSpec* app = app_job_of(state, key);
   if (app != nullptr) {
     const DocumentRecord* service = state.documents().get(document_of_service(app->service));

@@ -71,6 +71,7 @@ class TaskLists {
     for (const TaskEntry& task : tasks) {
       const TaskRecord& record = *task.record;
       Submitted submitted = read_submitted(record.key, record.own_spec());
+      if (!cluster_.shows_values_of(record)) hide_submitted_values(submitted);
       if (submitted.executor) {
         add_executor(task, *submitted.executor);
         continue;

@@ -158,6 +158,7 @@ void TaskWriter::write_all(std::string_view name, const std::vector<TaskEntry>& 
 void TaskWriter::write_one(const TaskEntry& task) {
   const TaskRecord& record = *task.record;
   Submitted submitted = read_submitted(record.key, record.own_spec());
+  if (!cluster_.shows_values_of(record)) hide_submitted_values(submitted);
   if (submitted.executor) {
     if (!is_terminal(task.state)) executors_.push_back({&record, *std::move(submitted.executor)});
     return;

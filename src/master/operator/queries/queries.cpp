@@ -5,6 +5,7 @@
 
 #include "api/lists/job_search.hpp"
 #include "api/lists/standing.hpp"
+#include "api/model/hidden_values.hpp"
 #include "api/wire/access_messages.hpp"
 #include "base/task/spec_rules.hpp"
 #include "master/operator/queries/agents_of_view.hpp"
@@ -207,8 +208,11 @@ wire::AuditRows audit_rows(const View& view, const wire::GetAudit& request, cons
   const AuditTrail& trail = view.state.audit;
   wire::AuditRows response;
   const std::size_t first = trail.size() - std::min<std::size_t>(trail.size(), request.limit);
-  for (std::size_t i = first; i < trail.size(); ++i)
-    response.rows.emplace_back(trail[i]).receipt.reset();
+  for (std::size_t i = first; i < trail.size(); ++i) {
+    AuditRecord& row = response.rows.emplace_back(trail[i]);
+    row.receipt.reset();
+    row.what = audit_text_without_arguments(row.what);  // Release 1.1 has stored them.
+  }
   // The first row also reports the gaps between the omitted ones.
   for (std::size_t i = first; i-- > 0 && request.limit > 0 && response.rows[0].last_evicted == 0;)
     response.rows[0].last_evicted = trail[i].last_evicted;

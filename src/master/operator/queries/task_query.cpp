@@ -9,6 +9,7 @@
 
 #include "api/lists/json/object_json.hpp"
 #include "api/lists/standing.hpp"
+#include "api/model/hidden_values.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/reasons/reasons.hpp"
 #include "base/task/framework_names.hpp"
@@ -68,9 +69,10 @@ Bytes result_of_attempt(const JobRecord* job, const JobRef& ref) {
   return task.attempt == ref.attempt ? task.output->result : Bytes();
 }
 
-Bytes without_environment(const Bytes& bytes) {
+Bytes without_values(const Bytes& bytes) {
   auto spec = wire::decode_task_spec(bytes.view());
   if (bytes.empty() || !spec) return {};
+  hide_values(*spec);
   spec->command.environment.clear();
   for (TaskContainer& container : spec->settings.containers) container.environment.clear();
   return wire::encode(*spec);
@@ -101,7 +103,7 @@ wire::AdminBody answer_if_launched(const TaskKey& wanted, const View& view,
                           .role = tasks.role_of(*found),
                           .spec = rights.allows(Right::exec, object)
                                       ? task.own_spec()
-                                      : without_environment(task.own_spec()),
+                                      : without_values(task.own_spec()),
                           .steps = {{.state = TaskState::staging, .at = task.launched_at}}};
   std::ranges::copy(found->steps(), std::back_inserter(answer.steps));
   if (task.job && rights.allows(Right::output, object)) {
@@ -168,7 +170,7 @@ wire::TaskAnswer answer(const ClusterState& state, const master::Core& core,
   wire::TaskAnswer answer{
       .row = task_row({.record = &task, .status = &status}, state.find(task.agent)),
       .role = framework == nullptr ? "" : framework->role,
-      .spec = may_exec ? task.own_spec() : without_environment(task.own_spec()),
+      .spec = may_exec ? task.own_spec() : without_values(task.own_spec()),
       .steps = {{.state = TaskState::staging, .at = task.launched_at}}};
   if (const StageSpec* stage = registry::stage_of(state.tables(), task.job)) {
     answer.row.standing = standing_of(stage);

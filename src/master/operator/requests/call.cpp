@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/hidden_values.hpp"
 #include "api/model/importance.hpp"
 #include "master/operator/features/feature_use.hpp"
 #include "master/operator/requests/request_table.hpp"
@@ -115,6 +116,12 @@ bool Call::has_share(const registry::ShareClaim& claim) const {
 }
 
 bool Call::is_allowed(const JobSpec& job) const {
+  if (has_hidden_values(job)) {
+    fail(Errc::invalid_argument,
+         "the job has (hidden) in place of values, because it was read without the right \"exec\"; "
+         "write the values, or read it with that right");
+    return false;
+  }
   std::string problem = problem_of_importance(job, state.roles());
   if (problem.empty()) problem = registry::problem_of_quota(state, job);
   if (problem.empty()) return true;

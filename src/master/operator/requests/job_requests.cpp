@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/model/failure_hook.hpp"
+#include "api/model/hidden_values.hpp"
 #include "api/model/job_network.hpp"
 #include "api/model/job_settings.hpp"
 #include "api/wire/spec_codec.hpp"
@@ -198,6 +199,8 @@ wire::AdminBody job_row(const View& view, const wire::GetJob& request,
   const JobRecord* record = view.state.jobs.get(request.job);
   if (record == nullptr) return no_job(request.job);
   wire::JobAnswer response{*record};
+  if (!rights.allows(Right::exec, registry::object_of(record->spec)))
+    hide_values(response.job.spec);
   if (rights.allows(Right::output, registry::object_of(record->spec))) return response;
   for (JobTasks& tasks : response.job.tasks) {
     JobTasks without_results;

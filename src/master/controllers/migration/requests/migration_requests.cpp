@@ -73,8 +73,10 @@ RequestNeeds needs_for(const Context& context, const wire::DescribeProject& requ
   if (request.with_secrets)
     return needs_to_migrate(context.state, "read the secrets of project " + request.project,
                             request.project, {});
-  return needs("export project " + request.project, Right::run,
-               object_of_project(context.state, request.project));
+  const AccessObject project = object_of_project(context.state, request.project);
+  RequestNeeds all = needs("export project " + request.project, Right::run, project);
+  all.needs.push_back({Right::exec, project});  // Job files have variables and arguments.
+  return all;
 }
 
 wire::AdminBody chunk_of_project(const ClusterState& state, const wire::DescribeProject& request,

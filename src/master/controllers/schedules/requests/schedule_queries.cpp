@@ -4,10 +4,27 @@
 #include <utility>
 
 #include "api/calendar/times.hpp"
+#include "api/model/hidden_values.hpp"
 #include "api/rules/schedule_health.hpp"
+#include "api/rules/scheduled_job.hpp"
+#include "api/wire/spec_codec.hpp"
+#include "base/text/base64.hpp"
 #include "master/state/access_objects.hpp"
 
 namespace cluster::operators {
+namespace {
+
+void hide_values_of_schedule(ScheduleRecord& record) {
+  auto job = schedules::job_of(record);
+  record.job.clear();
+  if (job) {
+    hide_values(*job);
+    append_base64(wire::encode(*job).view(), record.job);
+  }
+  for (auto& [name, note] : record.notes) note = json_without_values(note);
+}
+
+}  // namespace
 
 wire::ScheduleRows schedule_rows(const View& view, const wire::GetSchedules& request,
                                  const registry::CallerRights& rights) {
@@ -20,6 +37,8 @@ wire::ScheduleRows schedule_rows(const View& view, const wire::GetSchedules& req
     if (request.name.empty()) {
       record->job.clear();
       record->notes.clear();
+    } else if (!rights.allows(Right::exec, registry::object_of(*record))) {
+      hide_values_of_schedule(*record);
     }
     schedules::ScheduleHealth health = schedules::health_of(*record, view.state.jobs);
     record->skipped = health.skipped;

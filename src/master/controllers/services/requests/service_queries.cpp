@@ -1,5 +1,6 @@
 #include "master/controllers/services/requests/service_queries.hpp"
 
+#include "api/model/hidden_values.hpp"
 #include "api/wire/search_messages.hpp"
 #include "master/history/trouble.hpp"
 #include "master/operator/queries/service_standing.hpp"
@@ -69,7 +70,8 @@ wire::ServiceRows service_rows(const View& view, const wire::GetServices& reques
     if (!request.name.empty() && request.name != service) continue;
     if (service < request.first) continue;
     if (!request.project.empty() && !is_in_project(request.project, service)) continue;
-    if (!rights.allows(Right::view, registry::object_of(view.state, *record))) continue;
+    const AccessObject object = registry::object_of(view.state, *record);
+    if (!rights.allows(Right::view, object)) continue;
     if (size >= wire::list_page_size) {
       response.next = service;
       break;
@@ -79,6 +81,9 @@ wire::ServiceRows service_rows(const View& view, const wire::GetServices& reques
       size +=
           view.state.documents.get(document_of_service(service))->value.size() + size_beside_record;
     wire::ServiceRow row{.record = *record, .revision = record.revision()};
+    if (!rights.allows(Right::exec, object)) {
+      for (ServiceVersion& version : row.record.versions) hide_values(version.settings);
+    }
     if (row.record.deployment && registry::is_fenced(view.state, service))
       row.record.deployment->message = registry::migration_notice(project_of_name(service));
     row.standing = standing_of(view.state, row.record);

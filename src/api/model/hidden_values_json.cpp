@@ -1,0 +1,190 @@
+#include "api/model/hidden_values.hpp"
+
+#include <algorithm>
+#include <initializer_list>
+#include <nlohmann/json.hpp>
+
+#include "base/text/json_text.hpp"
+
+namespace cluster {
+namespace {
+
+using Definition = nlohmann::json;
+
+// Options and assignments are no programs.
+bool is_program_name(std::string_view word) {
+  return !word.starts_with('-') && word.find_first_of("=@:'\"$<(") == std::string_view::npos;
+}
+
+// With an entrypoint, even the first word is an argument.
+void hide_words(std::vector<std::string>& words, bool follows_entrypoint) {
+  const std::size_t kept = !words.empty() && !follows_entrypoint && is_program_name(words[0]);
+  if (words.size() == kept) return;
+  words.resize(kept);
+  words.emplace_back(hidden_value);
+}
+
+void hide_each_value(std::map<std::string, std::string>& values) {
+  for (auto& [name, value] : values) value = hidden_value;
+}
+
+void hide_command(Command& command, const TaskSettings& settings) {
+  hide_words(command.argv, !settings.image.empty() && settings.image_entrypoint);
+  command.shell = line_without_arguments(command.shell);
+  hide_each_value(command.environment);
+}
+
+void hide_url(std::string& url) {
+  if (url.find("://") != std::string::npos && url.find_first_of("?@") != std::string::npos)
+    url = hidden_value;
+}
+
+void hide_task_settings(TaskSettings& settings) {
+  for (HealthCheck& check : settings.checks) hide_words(check.command, false);
+  for (Download& download : settings.downloads) hide_url(download.url);
+  for (ConfigTemplate& one : settings.templates) {
+    if (!one.text.empty()) one.text = hidden_value;
+  }
+  for (TaskContainer& container : settings.containers) {
+    const bool has_image = !container.image.empty() || !settings.image.empty();
+    hide_words(container.command, has_image && container.image_entrypoint);
+    hide_each_value(container.environment);
+    for (HealthCheck& check : container.checks) hide_words(check.command, false);
+  }
+}
+
+// Variables are an object, or a list of "NAME=VALUE" or of objects with a "value".
+void hide_listed_variables(Definition& variables) {
+  if (!variables.is_structured()) return;
+  for (Definition& one : variables) {
+    if (one.is_object()) {
+      if (one.contains("value")) one["value"] = hidden_value;
+    } else if (variables.is_object()) {
+      one = hidden_value;
+    } else if (one.is_string()) {
+      const auto& text = one.get_ref<const std::string&>();
+      one = text.substr(0, text.find('=')) + "=" + std::string(hidden_value);
+    }
+  }
+}
+
+void hide_in_definition(Definition& value) {
+  if (!value.is_structured()) return;
+  for (const auto& [name, member] : value.items()) {
+    const auto is = [&key = name](std::initializer_list<std::string_view> names) {
+      return std::ranges::count(names, key) > 0;
+    };
+    if (is({"labels", "Labels", "dockerLabels", "secrets"})) continue;
+    if (is({"env", "Env", "environment", "environmentVariables", "parameters"})) {
+      hide_listed_variables(member);
+    } else if (!is({"cmd", "Cmd", "command", "Command", "shell", "args", "Args", "argv",
+                    "arguments", "Entrypoint", "entryPoint", "Test"})) {
+      hide_in_definition(member);
+    } else if (member.is_string()) {
+      member = line_without_arguments(member.get_ref<const std::string&>());
+    } else if (member.is_array() && !member.empty()) {
+      member = Definition::array({hidden_value});
+    } else if (member.is_object()) {
+      if (member.contains("value")) member["value"] = hidden_value;
+      hide_in_definition(member);
+    }
+  }
+}
+
+// Returns the end of the word at `at`, which may be in quotes (agentlib/audit_texts.cpp).
+std::size_t end_of_audited_word(std::string_view text, std::size_t at) {
+  for (bool is_quoted = false; at < text.size() && (is_quoted || text[at] != ' '); ++at) {
+    if (text[at] == '\'') is_quoted = !is_quoted;
+    if (text[at] == '\\') ++at;
+  }
+  return std::min(at, text.size());
+}
+
+std::string audited_program(std::string_view text) {
+  if (text.starts_with("(write files)") || text.starts_with("signal ")) return std::string(text);
+  std::size_t at = 0;
+  if (text.starts_with('(') && text.find(") ") != text.npos) {
+    at = text.find(") ") + 2;
+    const bool has_user = text.substr(0, at).ends_with("directory, user, command) ");
+    for (int i = 0; has_user && i < 2; ++i)
+      at = std::min(end_of_audited_word(text, at) + 1, text.size());
+  }
+  std::string_view program = text.substr(at);
+  if (program.starts_with('\'')) program.remove_prefix(1);  // It may be a line for a shell.
+  program = program.substr(0, std::min(program.find_first_of(" '\\"), program.size()));
+  return std::string(text.substr(0, at)).append(is_program_name(program) ? program : hidden_value);
+}
+
+}  // namespace
+
+std::string line_without_arguments(std::string_view line) {
+  line.remove_prefix(std::min(line.find_first_not_of(" \t\n"), line.size()));
+  const std::string_view program = line.substr(0, line.find_first_of(" \t\n"));
+  if (!is_program_name(program)) return std::string(hidden_value);
+  return program == line ? std::string(line)
+                         : std::string(program).append(" ").append(hidden_value);
+}
+
+void hide_values(TaskSpec& task) {
+  hide_command(task.command, task.settings);
+  hide_task_settings(task.settings);
+  task.data = {};  // Mesos' frameworks have the command there too.
+}
+
+void hide_values(JobSpec& job) {
+  for (StageSpec& stage : job.stages) {
+    hide_command(stage.command, stage.settings);
+    for (Command& command : stage.commands) hide_command(command, stage.settings);
+    hide_task_settings(stage.settings);
+  }
+  if (!job.settings.on_failure.empty()) job.settings.on_failure = hidden_value;
+}
+
+void hide_values(ServiceSettings& settings) {
+  for (auto& [name, note] : settings.notes) note = json_without_values(note);
+}
+
+std::string json_without_values(std::string_view json) {
+  auto definition = json_from<Definition>(json);
+  if (!definition.is_structured()) return std::string(json);
+  hide_in_definition(definition);
+  return printed(definition);
+}
+
+bool has_hidden_values(const JobSpec& job) {
+  const auto is_hidden = [](const std::string& text) { return text.ends_with(hidden_value); };
+  const auto in_words = [&](const std::vector<std::string>& words) {
+    return !words.empty() && is_hidden(words.back());
+  };
+  const auto in_values = [&](const std::map<std::string, std::string>& values) {
+    return std::ranges::any_of(values, [&](const auto& one) { return is_hidden(one.second); });
+  };
+  const auto in_command = [&](const Command& one) {
+    return in_words(one.argv) || is_hidden(one.shell) || in_values(one.environment);
+  };
+  const auto in_container = [&](const TaskContainer& one) {
+    return in_words(one.command) || in_values(one.environment) ||
+           std::ranges::any_of(one.checks, in_words, &HealthCheck::command);
+  };
+  const auto in_stage = [&](const StageSpec& stage) {
+    const TaskSettings& settings = stage.settings;
+    return in_command(stage.command) || std::ranges::any_of(stage.commands, in_command) ||
+           std::ranges::any_of(settings.checks, in_words, &HealthCheck::command) ||
+           std::ranges::any_of(settings.downloads, is_hidden, &Download::url) ||
+           std::ranges::any_of(settings.templates, is_hidden, &ConfigTemplate::text) ||
+           std::ranges::any_of(settings.containers, in_container);
+  };
+  return is_hidden(job.settings.on_failure) || std::ranges::any_of(job.stages, in_stage);
+}
+
+std::string audit_text_without_arguments(std::string_view what) {
+  if (what.starts_with("(restore dump) ")) {
+    const std::size_t end = std::min(what.rfind(" on agent "), what.size());
+    return audited_program(what.substr(0, end)).append(what.substr(end));
+  }
+  const std::size_t colon = what.find(": ");
+  if (!what.starts_with("exec on task ") || colon == what.npos) return std::string(what);
+  return std::string(what.substr(0, colon + 2)) + audited_program(what.substr(colon + 2));
+}
+
+}  // namespace cluster
