@@ -59,8 +59,8 @@ struct GatewayOptions {
   // The address that other masters and clients are told. Empty host: that of `listen`, or the
   // machine's name if that is every address. Port 0: that of `listen`.
   Endpoint advertise{};
-  // None: plain text, so tokens can be read on the way, and whoever reaches the port can run
-  // programs until there are permissions. With TLS, clients must show a certificate of the
+  // None: plain text, so tokens can be read on the way, and only this account needs none, on
+  // loopback, unless the runtime is insecure. With TLS, clients must show a certificate of the
   // cluster's authority. `Tls{}` uses the runtime's certificates, such as those of an enrolled
   // node.
   std::optional<Tls> tls{};

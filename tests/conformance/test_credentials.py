@@ -17,23 +17,23 @@ class CredentialTest(unittest.TestCase):
         cluster = Cluster(has_certificates=True)
         self.addCleanup(cluster.remove)
 
-        def subscribe(codec: Codec, secret: str, **info: str) -> Stream:
+        def subscribe(codec: Codec, secret: str, *headers: str, **info: str) -> Stream:
             call = {**CALL, "subscribe": {"framework_info": {**CALL["subscribe"]["framework_info"], **info}}}
             credential = base64.b64encode(f"anybody:{secret}".encode()).decode()
             connection = Connection(cluster.http("master-1"))
             self.addCleanup(connection.close)
             connection.send("POST", "/api/v1/scheduler", codec.encode(call, "scheduler.Call"),
                             f"Content-Type: {codec.media_type}", f"Accept: {codec.media_type}",
-                            f"Authorization: Basic {credential}")
+                            f"Authorization: Basic {credential}", *headers)
             return Stream(connection, codec, "scheduler.Event")
-        # They are ignored as long as there are no permissions.
+        # The account that runs a local master needs none.
         self.assertEqual(subscribe(JSON, "").response.status, 401 if IS_SECURE else 200)
 
         cluster("rights", "grant", "local", "admin", check=True)
         cluster("rights", "grant", "alice", "framework", "--role", "web", check=True)
         token = cluster("tokens", "make", "alice", check=True).stdout.strip()
         for codec in (JSON, PROTOBUF):
-            refused = subscribe(codec, "wrong").response
+            refused = subscribe(codec, "wrong", "Forwarded: for=unknown").response
             self.assertEqual(refused.status, 401)
             self.assertIn("www-authenticate", refused.headers)
             # Unlike Mesos, the masters take any principal, which gives none of that user's permissions.

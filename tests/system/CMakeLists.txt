@@ -17,6 +17,8 @@ add_library(sync_fault MODULE sync_fault.cpp)
 target_link_libraries(sync_fault PRIVATE ${CMAKE_DL_LIBS})
 add_executable(convert_layer convert_layer.cpp)
 target_link_libraries(convert_layer PRIVATE cluster_agent_images cluster_options)
+add_executable(embedded_node embedded_node.cpp)
+target_link_libraries(embedded_node PRIVATE cluster::node cluster::gateway_base cluster_options)
 # The program, limited to an earlier format of the cluster's state, for tests of upgrades.
 function(cluster_with_format name format)
   add_executable(${name} $<TARGET_OBJECTS:cluster_program>
@@ -30,7 +32,7 @@ cluster_with_format(cluster_format_10 10)
 cluster_with_format(cluster_previous 12)  # The format of the last release.
 add_custom_target(system_test_programs)
 add_dependencies(system_test_programs cluster_program cluster_first cluster_format_10 cluster_previous log_node sync_fault
-  clock_shift convert_layer)
+  clock_shift convert_layer embedded_node)
 file(GLOB files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/test_*.py)
 if(NOT CLUSTER_ADAPTERS)
   list(FILTER files EXCLUDE REGEX "test_(agent_api|applications|aurora|chronos|compose|compose_lifecycle|ecs|import|maintenance|marathon|marathon_clients|marathon_teams|pods|reserved_resources|site_drain|stream_credentials|team_frameworks|team_machines).py$")
@@ -43,5 +45,5 @@ foreach(file IN LISTS files)
   set_tests_properties(${name} PROPERTIES
     LABELS system
     TIMEOUT 900
-    ENVIRONMENT "CLUSTER_PROGRAM=$<TARGET_FILE:cluster_program>;CLUSTER_FIRST=$<TARGET_FILE:cluster_first>;CLUSTER_FORMAT_10=$<TARGET_FILE:cluster_format_10>;CLUSTER_PREVIOUS=$<TARGET_FILE:cluster_previous>;CLUSTER_LOG_NODE=$<TARGET_FILE:log_node>;CLUSTER_SYNC_FAULT=$<TARGET_FILE:sync_fault>;CLUSTER_CLOCK_SHIFT=$<TARGET_FILE:clock_shift>;CLUSTER_CONVERT_LAYER=$<TARGET_FILE:convert_layer>;CLUSTER_TEST_SLOWNESS=${slowness};CLUSTER_HAS_ADAPTERS=$<BOOL:${CLUSTER_ADAPTERS}>;PYTHONDONTWRITEBYTECODE=1")
+    ENVIRONMENT "CLUSTER_PROGRAM=$<TARGET_FILE:cluster_program>;CLUSTER_FIRST=$<TARGET_FILE:cluster_first>;CLUSTER_FORMAT_10=$<TARGET_FILE:cluster_format_10>;CLUSTER_PREVIOUS=$<TARGET_FILE:cluster_previous>;CLUSTER_LOG_NODE=$<TARGET_FILE:log_node>;CLUSTER_SYNC_FAULT=$<TARGET_FILE:sync_fault>;CLUSTER_CLOCK_SHIFT=$<TARGET_FILE:clock_shift>;CLUSTER_CONVERT_LAYER=$<TARGET_FILE:convert_layer>;CLUSTER_EMBEDDED_NODE=$<TARGET_FILE:embedded_node>;CLUSTER_TEST_SLOWNESS=${slowness};CLUSTER_HAS_ADAPTERS=$<BOOL:${CLUSTER_ADAPTERS}>;PYTHONDONTWRITEBYTECODE=1")
 endforeach()

@@ -37,6 +37,8 @@ CONTESTED_PORTS = set() if HAS_OWN_NETWORK else {"5050", "5051"}
 LASTING_CLAIMS = contextlib.ExitStack()
 atexit.register(LASTING_CLAIMS.close)
 OWN_PORTS = set()
+# A cluster takes the test's own account for its owner. With this header, a request is one that a proxy passes on.
+STRANGER = {"Forwarded": "for=unknown"}
 
 
 def until(condition, seconds, what):

@@ -43,7 +43,7 @@ def layer_bytes(programs):
         add("setuid/cat", Path(cat).read_bytes(), mode=0o4755)
         add("capable/cat", Path(cat).read_bytes(),
             pax_headers={"SCHILY.xattr.security.capability": FILE_CAPABILITY_KILL})
-        for library in sorted(set(re.findall(r"(/\S+) \(", output("ldd", cat, busybox)))):
+        for library in sorted(set(re.findall(r"(/\S+) \(", output("ldd", cat, busybox, *programs)))):
             add(library[1:], Path(library).read_bytes())
         for name, text in ACCOUNTS.items():
             add(name, text.encode(), mode=0o644)

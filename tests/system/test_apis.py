@@ -5,7 +5,7 @@ import socket
 import ssl
 import unittest
 
-from harness import HAS_ADAPTERS, Cluster, program, until
+from harness import HAS_ADAPTERS, STRANGER, Cluster, program, until
 from optional_apis import enable_api
 
 APP = '{"id": "{{service.name}}", "cmd": "echo {{resource.word}}; exec sleep 1000", "cpus": 0.01, "mem": 16}'
@@ -102,15 +102,15 @@ class ApisTest(ApisCase):
         self.expect(201, docker.request("POST", "/volumes/create", {"Name": "data"}, shop))
         self.expect(404, docker.request("GET", "/volumes/data", token=blog))
         for token, status in (("", 401), ("for:local@here", 401), (blog, 403), (reader, 200)):
-            self.expect(status, docker.request("GET", "/projects/shop/volumes/data", token=token))
+            self.expect(status, docker.request("GET", "/projects/shop/volumes/data", token=token, headers=STRANGER))
         self.expect(403, docker.request("POST", "/volumes/create", {"Name": "x2"}, reader, {"Cluster-Project": "shop"}))
         forged = program("kv", "put", "--dir", cluster.directory, "--token", reader,
                          "--namespace", "cluster.apis/docker/shop/shop", "a", "b")
         self.assertIn('lacks the right "permissions"', forged.stderr)
 
         for path in ("/pkgpanda/active.buildinfo.full.json", "/mesos/state", "/package/search"):
-            self.expect(401, dcos.request("GET", path))
-        self.expect(401, dcos.request("POST", "/acs/api/v1/auth/login", {"uid": "shop", "password": "wrong"}))
+            self.expect(401, dcos.request("GET", path, headers=STRANGER))
+        self.expect(401, dcos.request("POST", "/acs/api/v1/auth/login", {"uid": "shop", "password": "wrong"}, headers=STRANGER))
         login = self.expect(200, dcos.request("POST", "/acs/api/v1/auth/login", {"uid": "reader", "password": reader}))
         session = {"Authorization": "token=" + login["token"]}
         self.expect(200, dcos.request("GET", "/mesos/state", headers=session))
@@ -142,7 +142,7 @@ class ApisTest(ApisCase):
         self.expect(401, dcos.request("GET", "/mesos/state", token="for:reader@here"))
         dcos.tls = anonymous
         for path in paths:
-            self.assertIn(dcos.request("GET", path)[0], (401, 403), path)
+            self.assertIn(dcos.request("GET", path, headers=STRANGER)[0], (401, 403), path)
 
 
 if __name__ == "__main__":

@@ -60,7 +60,7 @@ class CertsTest(unittest.TestCase):
 
     def test_a_cluster_by_hand(self):
         for more in (["member", "--id", "1"], ["agent", "--name", "a", "--host", "127.0.0.1"],
-                     ["client", "--name", "me"]):
+                     ["client", "--name", "admin"]):
             program("certs", more[0], self.certs, *more[1:], check=True)
         (port,) = free_ports(1)
         master = f"127.0.0.1:{port}"
@@ -75,7 +75,7 @@ class CertsTest(unittest.TestCase):
         start("agent", "--masters", master, "--dir", self.base + "/a", "--resources",
               "cpus:2;mem:512", "--certs", self.certs + "/agent-a")
         environment = {**os.environ, "CLUSTER_MASTERS": master,
-                       "CLUSTER_CERTS": self.certs + "/client-me"}
+                       "CLUSTER_CERTS": self.certs + "/client-admin"}
         done = program("run", "--timeout", "30s", "--", "echo", "by hand", env=environment)
         self.assertEqual(done.stdout, "by hand\n", done.stderr)
 

@@ -55,7 +55,7 @@ REJECTING = commands("""
     limits set, kv namespace, kv namespaces remove, masters remove, members add, members move, members promote, members remove,
     members replace, members transfer, migrate, pools pause, pools remove, pools remove-machine, pools resume,
     pools set, projects create, projects remove, projects set, projects show, quota remove, quota set,
-    reservations remove, reserve, rights enforce, rights host, roles remove, secrets reseal, teams create,
+    reservations remove, reserve, rights host, roles remove, secrets reseal, teams create,
     projects start, projects stop, teams remove, teams show, replace-machine, tokens make, tokens remove""")
 # Released scripts pass the option to these, whose result is the same for all projects.
 REJECTING |= commands("""

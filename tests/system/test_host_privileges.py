@@ -1,4 +1,4 @@
-"""The permission `host`: what a developer's tasks may ask for, and how an existing cluster begins to enforce it."""
+"""The permission `host`: what a developer's tasks may ask for."""
 import http.server
 import json
 import pathlib
@@ -189,28 +189,21 @@ class HostPrivileges(team_cluster.TeamTest):
         until(lambda: len(calls) >= 2 and "is blocked" in (self.base / "node.log").read_text(), 30, "all were tried")
         self.assertCountEqual(calls, ["public", "trusted"])
 
-    def test_enforcement_begins_without_stopping_jobs(self):
-        self.assertIn('"permissions"', self.carol.refused("rights", "enforce", "--off"))
-        self.assertEqual(self.admin.http("/cluster/v1/host-privileges", {"enforced": False})[0], 200)
-        self.addCleanup(self.admin, "rights", "enforce")
-        path = self.service("earlier", 'volumes = ["kept:kept"]')
-        self.alice("deploy", "--wait", path)
-        self.alice("can-i", "host")
-        self.assertRegex(self.alice.http("/cluster/v1/access?right=host")[1], r'"is_allowed": ?true')
-        advice = self.admin("doctor", check=False).stdout
-        for part in "service shop~earlier", "alice", "cluster rights enforce":
-            self.assertIn(part, advice)
+    def test_a_user_who_loses_the_right_confines_their_service_by_deploying_it_again(self):
+        erik = self.invite("erik", "developer", "host", "--role", "lab")
+        path = self.service("earlier", 'role = "lab"\nvolumes = ["kept:kept"]')
+        erik("deploy", "--wait", path)
 
-        report = self.admin.json("rights", "enforce")
+        self.admin("rights", "revoke", "erik", "host", "--role", "lab")
 
-        self.assertIn({"kind": "service", "name": "shop~earlier", "privileges": ["confined = false"]}, report["workloads"])
-        self.assertNotIn("shop", self.bob("rights", "host").stdout)
-        self.assertNotIn("rights enforce", self.admin("doctor", check=False).stdout)
-        self.admin("exec", "--project", "shop", "earlier", "--", "true")
-        self.assertIn("deploy it again", self.denied(self.alice, "exec", "earlier", "--", "true"))
-        self.alice("deploy", "--wait", path)
-        self.alice("exec", "shop~earlier.2.main.0.1", "--", "true")
-        self.alice("kill", "earlier")
+        report = self.admin.json("rights", "host")
+        self.assertIn({"kind": "service", "name": "earlier", "privileges": ["confined = false"]}, report["workloads"])
+        self.assertNotIn("earlier", self.bob("rights", "host").stdout)
+        self.admin("exec", "earlier", "--", "true")
+        self.assertIn("deploy it again", self.denied(erik, "exec", "earlier", "--", "true"))
+        erik("deploy", "--wait", path)
+        erik("exec", "earlier.2.main.0.1", "--", "true")
+        erik("kill", "earlier")
 
 
 if __name__ == "__main__":

@@ -8,7 +8,7 @@ import re
 import unittest
 from pathlib import Path
 
-from harness import ClusterTest, alive, program, until
+from harness import STRANGER, ClusterTest, alive, program, until
 from test_web import address_of
 
 TYPES = {"string": (str,), "integer": (int,), "number": (int, float), "boolean": (bool,), "null": (type(None),),
@@ -57,6 +57,8 @@ class ApiTest(ClusterTest):
         headers = {name.replace("_", "-"): str(value) for name, value in headers.items()}
         if token := self.token if token is None else token:
             headers["Authorization"] = "Bearer " + token
+        elif self.token:
+            headers |= STRANGER
         connection.request(method, "/cluster/v1/" + target, body if isinstance(body, bytes) else json.dumps(body),
                            {"X-Cluster-Request": "1", **headers})
         return connection

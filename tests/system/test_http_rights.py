@@ -7,7 +7,7 @@ import time
 import unittest
 from dataclasses import dataclass
 
-from harness import HAS_ADAPTERS, Cluster, until
+from harness import HAS_ADAPTERS, STRANGER, Cluster, until
 from test_web import Browser, address_of
 
 RIGHTS = ("view", "output", "run", "kill", "framework", "agents", "members", "permissions")
@@ -85,7 +85,7 @@ def requests(framework: str, task: str, agent: str, job: str) -> list[Request]:
 class HttpRightsTest(unittest.TestCase):
     def status(self, address: str, request: Request, token: str) -> int:
         connection = http.client.HTTPConnection(address, timeout=60)
-        headers = {"X-Cluster-Request": "1", "Content-Type": "application/json"}
+        headers = {"X-Cluster-Request": "1", "Content-Type": "application/json", **STRANGER}
         if token:
             headers["Authorization"] = "Bearer " + token
         connection.request(request.method, request.path, request.body, headers)
@@ -119,7 +119,7 @@ class HttpRightsTest(unittest.TestCase):
         for path in ("grants", "tokens"):
             for name, token in tokens.items():
                 with self.subTest(path + " of " + (name or "nobody")):
-                    response = Browser(address).request(
+                    response = Browser(address, is_owner=False).request(
                         "GET", "/cluster/v1/" + path,
                         headers={"Authorization": "Bearer " + token} if token else {})
                     self.assertEqual(response.status, 200, response.text)
@@ -130,7 +130,7 @@ class HttpRightsTest(unittest.TestCase):
                     else:
                         self.assertEqual(seen, {name} if name else set())
         for path, status in (("access?right=view", 200), ("access?right=view&principal=zoe", 401)):
-            self.assertEqual(Browser(address).request("GET", "/cluster/v1/" + path).status, status)
+            self.assertEqual(Browser(address, is_owner=False).request("GET", "/cluster/v1/" + path).status, status)
 
     @unittest.skipUnless(HAS_ADAPTERS, "needs the APIs of Mesos")
     def test_the_rest_of_a_path_gives_no_right_on_an_agent(self) -> None:
@@ -141,7 +141,7 @@ class HttpRightsTest(unittest.TestCase):
         token = cluster("tokens", "make", "reader", check=True).stdout.strip()
         agent = address_of(cluster, "agent-1")
         until(lambda: self.status(agent, Request("", "GET", "/state"), "") == 401, 30,
-              "the agent knows that there are permissions")
+              "the agent refuses strangers")
         for path in ("/state", "/flags", "/files/debug", "/slave(1)/containers"):
             for ending in MISLEADING_ENDINGS:
                 self.assertEqual(self.status(agent, Request("", "GET", path + ending), ""), 401,

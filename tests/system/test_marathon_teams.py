@@ -106,9 +106,7 @@ class MarathonTeams(team_cluster.TeamTest):
     def test_the_apps_of_roles_and_unconfined_ones_answer_at_their_ports(self):
         self.check_address(self.rita)
         self.call(self.alice, "POST", "/v2/apps", app("/site", user="root"), status=403)
-        self.admin("rights", "enforce", "--off")
-        self.addCleanup(self.admin, "rights", "enforce")
-        self.check_address(self.alice)
+        self.check_address(self.admin)
 
     def test_replacing_or_deleting_the_root_spares_other_teams(self):
         names = {self.alice: "/g/web", self.bob: "/g/web", self.rita: "/g/rita", self.rolf: "/g/rolf", self.admin: "/g/own"}

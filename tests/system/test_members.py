@@ -28,7 +28,7 @@ class Masters:
             program("certs", "init", self.certificates, check=True)
             for member in range(1, count + spare + 1):
                 program("certs", "member", self.certificates, "--id", str(member), check=True)
-            program("certs", "client", self.certificates, "--name", "me", check=True)
+            program("certs", "client", self.certificates, "--name", "admin", check=True)
 
     def security(self, name):
         return ["--certs", f"{self.certificates}/{name}"] if self.certificates else ["--insecure"]
@@ -72,7 +72,7 @@ class Masters:
     def with_masters(self, arguments):
         """Puts the options before the command that `run` executes."""
         at = arguments.index("--") if "--" in arguments else len(arguments)
-        return (*arguments[:at], "--master", self.asked, *self.security("client-me"),
+        return (*arguments[:at], "--master", self.asked, *self.security("client-admin"),
                 *arguments[at:])
 
     def members(self, *arguments, **options):

@@ -8,7 +8,7 @@ import select
 import tempfile
 import unittest
 
-from harness import HAS_ADAPTERS, PROGRAM, SLOWNESS, Cluster, program, until
+from harness import HAS_ADAPTERS, PROGRAM, SLOWNESS, STRANGER, Cluster, program, until
 from optional_apis import enable_api
 from test_ecs import headers_for
 from test_web import address_of
@@ -114,10 +114,11 @@ class BodyTest(unittest.TestCase):
         self.cluster.leader()
         self.address = address_of(self.cluster)
 
-    def refused(self, path, body, address=None, media_type="application/json"):
+    def refused(self, path, body, address=None, media_type="application/json", is_owner=True):
         """Returns the text of the response."""
         with contextlib.closing(http.client.HTTPConnection(address or self.address, timeout=20 * SLOWNESS)) as connection:
-            connection.request("POST", path, body, {"X-Cluster-Request": "1", "Content-Type": media_type})
+            headers = {"X-Cluster-Request": "1", "Content-Type": media_type} | ({} if is_owner else STRANGER)
+            connection.request("POST", path, body, headers)
             response = connection.getresponse()
             text = response.read().decode()
         self.assertIn(response.status, range(400, 500), text[:300])
@@ -181,7 +182,7 @@ class BodyTest(unittest.TestCase):
         self.cluster("rights", "grant", "local", "admin", check=True)
         for path in ("/cluster/v1/session", "/cluster/v1/tokens", *(("/v2/apps",) if HAS_ADAPTERS else ())):
             with self.subTest(path):
-                self.assertIn("64 KiB", self.refused(path, json.dumps({"token": "x" * 70_000})))
+                self.assertIn("64 KiB", self.refused(path, json.dumps({"token": "x" * 70_000}), is_owner=False))
 
     @unittest.skipUnless(HAS_ADAPTERS, "needs the APIs of Mesos")
     def test_agents_and_the_login_of_dcos_parse_no_large_body_before_they_know_its_sender(self):
@@ -191,8 +192,9 @@ class BodyTest(unittest.TestCase):
         token = self.cluster("tokens", "make", "local", check=True).stdout.strip()
         dcos, login = enable_api(self.cluster, "dcos"), json.dumps({"uid": "local", "password": token})
         for padding, status, right in (("", 200, "view"), (" " * 70_000, 401, "exec")):
-            self.assertEqual(dcos.request("POST", "/acs/api/v1/auth/login", login + padding)[0], status)
-            self.assertIn(right, self.refused("/api/v1", '{"type": "GET_STATE"}' + padding, address_of(self.cluster, "agent-1")))
+            self.assertEqual(dcos.request("POST", "/acs/api/v1/auth/login", login + padding, headers=STRANGER)[0], status)
+            agent = address_of(self.cluster, "agent-1")
+            self.assertIn(right, self.refused("/api/v1", '{"type": "GET_STATE"}' + padding, agent, is_owner=False))
 
 
 if __name__ == "__main__":

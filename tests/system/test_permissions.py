@@ -28,14 +28,9 @@ class PermissionsTest(unittest.TestCase):
     def test_rights_tokens_and_refusals(self) -> None:
         for name in ("alice", "bob"):
             program("certs", "client", self.authority, "--name", name, check=True)
-        # Without a grant nothing changes, and nobody can lock themselves out with the first one.
-        self.as_user("bob", "members", "list", check=True)
-        self.assertEqual(self.as_user("bob", "can-i", "members", check=True).stdout,
-                         "yes: everybody may, until a right is granted\n")
-        early = self.cluster("rights", "grant", "alice", "admin")
-        self.assertIn("cluster rights grant local admin", early.stderr)
-
-        self.cluster("rights", "grant", "local", "admin", check=True)
+        # Only the owner has rights at first, and keeps them when others get some.
+        self.refused(self.as_user("bob", "members", "list"), "view")
+        self.assertEqual(self.cluster("can-i", "members", check=True).stdout, "yes\n")
         self.cluster("rights", "grant", "alice", "developer", "--job", "web-*", check=True)
         self.refused(self.as_user("bob", "tasks"), "view")
         self.refused(self.as_user("alice", "members", "remove", "3"), "members")

@@ -94,8 +94,6 @@ STEPS = [
     ("create_token", "", {"principal": "u-@"}, "tokens make u-@"),
     ("remove_token", "<tokens u-@>", {}, "tokens remove <tokens u-@>"),
     ("remove_grant", "u-@", {}, "rights revoke u-@"),
-    ("enforce_host_privileges", "", {"enforced": False}, "rights enforce --off"),
-    "rights enforce",
     ("create_join_token", "", {"kind": "user", "user": "u-@"}, "join-tokens create user u-@"),
     ("remove_join_token", "<join-tokens u-@>", {}, "join-tokens remove <join-tokens u-@>"),
     ("revoke_identity", "guest-@", {}, "identities revoke guest-@"),

@@ -74,8 +74,8 @@ class BackupTest(ClusterTest):
         until(lambda: self.running() == self.tasks, 30, "the same tasks run")
         self.assertNotIn("wait", self.cluster("why", self.name, check=True).stdout)
         for finding in self.cluster("doctor").stdout.split("\n\n"):
-            # These two list every plain task and volume.
-            if not finding.startswith(("The permission host is not enforced", "No backups are scheduled")):
+            # This one lists every volume.
+            if not finding.startswith("No backups are scheduled"):
                 self.assertNotIn(self.name, finding)
 
     def test_a_viewer_can_neither_read_nor_replace_data(self):

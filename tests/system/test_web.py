@@ -11,7 +11,7 @@ import urllib.parse
 from dataclasses import dataclass
 from typing import Any
 
-from harness import HAS_ADAPTERS, PROGRAM, Cluster, ClusterTest, until
+from harness import HAS_ADAPTERS, PROGRAM, STRANGER, Cluster, ClusterTest, until
 from oidc_provider import Provider
 
 CHANGE = {"X-Cluster-Request": "1"}
@@ -30,8 +30,9 @@ class Response:
 class Browser:
     """Keeps cookies, and sends one request after another."""
 
-    def __init__(self, address: str, tls: ssl.SSLContext | None = None) -> None:
+    def __init__(self, address: str, tls: ssl.SSLContext | None = None, is_owner: bool = True) -> None:
         self.address = address
+        self.headers = {} if is_owner else STRANGER
         self.tls = tls
         self.cookies: dict[str, str] = {}
 
@@ -40,7 +41,7 @@ class Browser:
         connection = (http.client.HTTPSConnection(self.address, timeout=60, context=self.tls)
                       if self.tls else http.client.HTTPConnection(self.address, timeout=60))
         cookies = "; ".join(f"{name}={value}" for name, value in self.cookies.items())
-        connection.request(method, path, body, {"Cookie": cookies, **(headers or {})})
+        connection.request(method, path, body, {"Cookie": cookies, **self.headers, **(headers or {})})
         received = connection.getresponse()
         response = Response(received.status, received.getheaders(), received.read().decode())
         connection.close()
@@ -215,7 +216,7 @@ class LoginTest(unittest.TestCase):
         master = restart_master(self, cluster, *oidc)
         address = address_of(cluster)
 
-        nobody = Browser(address)
+        nobody = Browser(address, is_owner=False)
         self.assertEqual(nobody.get("session")["rights"], [])
         self.assertEqual(nobody.get("tasks", 401)["right"], "view")
         for path in ("/metrics", "/state", "/api/v1/scheduler") if HAS_ADAPTERS else ("/metrics",):
@@ -224,7 +225,7 @@ class LoginTest(unittest.TestCase):
 
         with self.subTest("a token"):
             token = cluster("tokens", "make", "bob", "--group", "all readers", check=True).stdout.strip()
-            bob = Browser(address)
+            bob = Browser(address, is_owner=False)
             bob.request("POST", "/cluster/v1/session", json.dumps({"token": token}), CHANGE)
             self.assertEqual(bob.get("session")["principal"], "bob")
             bob.get("tasks")
@@ -241,7 +242,7 @@ class LoginTest(unittest.TestCase):
         with self.subTest("a login provider"):
             provider.claims = {"email": "carol@example.com", "email_verified": True}
             provider.info = {"groups": ["all readers", "others"]}
-            carol = Browser(address)
+            carol = Browser(address, is_owner=False)
             carol.cookies["cluster-session"] = "cluster_an_oldone"
             carol.get("tasks", 401)
             start = carol.request("GET", "/cluster/v1/login")
@@ -257,7 +258,7 @@ class LoginTest(unittest.TestCase):
             carol.get("tasks")
 
         def browser_after_login(**claims: object) -> Browser:
-            provider.claims, browser = claims, Browser(address)
+            provider.claims, browser = claims, Browser(address, is_owner=False)
             back = urllib.parse.urlparse(provider.log_in(browser.request("GET", "/cluster/v1/login").header("Location")))
             browser.request("GET", f"{back.path}?{back.query}")
             return browser
@@ -323,8 +324,8 @@ class LoginTest(unittest.TestCase):
         restart_master(self, cluster, "--http-tls", "--http-login")
         certificates = cluster.directory + "/certs"
         tls = ssl.create_default_context(cafile=certificates + "/ca.pem")
-        anybody = Browser(address_of(cluster), tls)
-        self.assertIn("no permissions yet", anybody.get("tasks", 401)["error"])
+        anybody = Browser(address_of(cluster), tls, is_owner=False)
+        self.assertIn("others need a token", anybody.get("tasks", 401)["error"])
 
         cluster("rights", "grant", "local", "admin", check=True)
         cluster("rights", "grant", "bob", "viewer", check=True)
@@ -368,7 +369,7 @@ class LogoutTest(ClusterTest):
         self.cluster("rights", "grant", "bob", "viewer", check=True)
         leader = self.cluster.leader()
         follower, third = sorted({"master-1", "master-2", "master-3"} - {leader})
-        at_leader, at_follower = (Browser(address_of(self.cluster, name)) for name in (leader, follower))
+        at_leader, at_follower = (Browser(address_of(self.cluster, name), is_owner=False) for name in (leader, follower))
 
         def log_in() -> None:
             url = self.cluster("ui", "--print", "--user", "bob", check=True).stdout.strip()

@@ -28,7 +28,7 @@ class ManagedWebTest(unittest.TestCase):
         program("login", json.loads(node.stdout.readline())["tokens"]["user"], env=cls.environment, check=True)
 
     def browser(self):
-        return Browser(self.address, ssl.create_default_context(cafile=self.base / "node/pki/ca.pem"))
+        return Browser(self.address, ssl.create_default_context(cafile=self.base / "node/pki/ca.pem"), is_owner=False)
 
     def log_in(self):
         url = program("ui", "--print", "--context", "default", env=self.environment, check=True).stdout.strip()

@@ -99,6 +99,11 @@ class Browser:
     def devtools(self, command: str, **parameters: Any) -> Any:
         return self.call("POST", "/goog/cdp/execute", {"cmd": command, "params": parameters})
 
+    def add_headers(self, headers: dict[str, str]) -> None:
+        """All further requests have them."""
+        self.devtools("Network.enable")
+        self.devtools("Network.setExtraHTTPHeaders", headers=headers)
+
     def resize(self, width: int, height: int) -> None:
         self.devtools(
             "Emulation.setDeviceMetricsOverride",

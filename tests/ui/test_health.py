@@ -8,7 +8,7 @@ import unittest
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "system"))
 
 import browser
-from harness import Cluster, alive, until  # type: ignore[import]
+from harness import STRANGER, Cluster, alive, until  # type: ignore[import]
 
 SERVICE = """name = "%s"
 kind = "service"
@@ -42,6 +42,7 @@ class Health(unittest.TestCase):
         pathlib.Path(cluster.base, "sick").touch()
         cls.page = browser.Browser()
         cls.addClassCleanup(cls.page.close)
+        cls.page.add_headers(STRANGER)
 
     def log_in(self, name: str, path: str) -> None:
         self.page.call("DELETE", "/cookie")

@@ -10,7 +10,7 @@ import unittest
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "system"))
 
 import browser
-from harness import Cluster, until  # type: ignore[import]
+from harness import STRANGER, Cluster, until  # type: ignore[import]
 
 HOSTILE = "<img src=x onerror=window.hacked=1>"
 
@@ -36,6 +36,7 @@ class Operations(unittest.TestCase):
         }
         cls.page = browser.Browser()
         cls.addClassCleanup(cls.page.close)
+        cls.page.add_headers(STRANGER)
 
     def log_in(self, name: str, path: str = "") -> None:
         """Opens a page without a session, and logs in when it asks."""

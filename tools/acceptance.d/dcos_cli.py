@@ -108,7 +108,7 @@ def run(build: pathlib.Path, cache: installation.Cache, kind: str) -> None:
 
         user("cluster rights grant local admin")
         token = user("cluster tokens make local").strip()
-        user("dcos auth login --username=local --password=wrong", fails=True, shows="Authentication failed")
+        user("dcos auth login --username=local --password=cluster_wrong_token", fails=True, shows="Authentication failed")
         user("dcos auth login --username=local", f"--password={token}")
         use_postgres(user, bed)
         for package in ("hello", "postgres"):

@@ -28,7 +28,7 @@ class SecureCluster(local_mesos.Servers):
         self.certs = f"{self.directory}/certs"
         for request in (["init", self.certs], ["member", self.certs, "--id", "1", "--host", "127.0.0.1"],
                         ["agent", self.certs, "--name", "one", "--host", "127.0.0.1"],
-                        ["client", self.certs, "--name", "java"]):
+                        ["client", self.certs, "--name", "admin"]):
             self.run("certs", *request)
         [founder] = json.loads(self.run("init", ports[1], "--dir", f"{self.directory}/master", "--insecure", "--json"))
         master = [part for part in shlex.split(founder["command"])[1:] if part != "--insecure"]
@@ -62,7 +62,7 @@ class SecureCluster(local_mesos.Servers):
 
     def file(self, name: str) -> str:
         """Returns a file of the framework's certificate."""
-        return f"{self.certs}/client-java/{name}.pem"
+        return f"{self.certs}/client-admin/{name}.pem"
 
     def connect(self, server: str) -> http.client.HTTPConnection:
         context = ssl.create_default_context(cafile=self.file("ca"))

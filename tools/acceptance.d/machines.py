@@ -73,7 +73,7 @@ class Machines(local_mesos.Servers):
         self.http = [f"{address(machine)}:5050" for machine in MACHINES]
         masters = ",".join(f"{address(machine)}:7001" for machine in MACHINES)
         own = {name: value for name, value in os.environ.items() if not name.startswith("CLUSTER_")}
-        self.environment = dict(own, CLUSTER_MASTERS=masters, CLUSTER_CERTS=f"{self.directory}/certs/client-shop")
+        self.environment = dict(own, CLUSTER_MASTERS=masters, CLUSTER_CERTS=f"{self.directory}/certs/client-admin")
         self.commands: dict[str, list[str]] = {}
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
 
@@ -112,7 +112,7 @@ class Machines(local_mesos.Servers):
             subprocess.run([self.program, "certs", *arguments], cwd=self.directory, check=True,
                            stdout=subprocess.DEVNULL)
         make("init", "certs")
-        make("client", "certs", "--name", "shop")
+        make("client", "certs", "--name", "admin")
         for machine in MACHINES:
             make("member", "certs", "--id", str(machine), "--host", address(machine))
             make("agent", "certs", "--name", f"agent-{machine}", "--host", address(machine))

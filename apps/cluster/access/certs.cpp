@@ -141,7 +141,7 @@ void add_certs(CliCommand program) {
       "  cluster certs init certs                                # a CA, once\n"
       "  cluster certs member certs --id 1 --host 10.0.0.1       # certs/member-1, for machine 1\n"
       "  cluster certs agent certs --name web-1 --host 10.0.0.9  # certs/agent-web-1\n"
-      "  cluster certs client certs --name alice                 # certs/client-alice\n"
+      "  cluster certs client certs --name admin                 # certs/client-admin, the owner\n"
       "  cluster certs show certs/member-1                       # for whom, until when\n\n"
       "Copy certs/member-1 to its machine and start the master there with --certs. Everybody with "
       "a\n"

@@ -26,6 +26,8 @@ def test_an_agent_and_a_user_join_with_tokens(tmp_path):
         assert authority.settings.certificate_lifetime == 3600 and first.web_url().startswith("https://")
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(
             context=ssl.create_default_context(cadata=authority.certificates)))
+        opener.open(first.web_url() + "/cluster/v1/secrets", timeout=PATIENCE).close()  # This account owns the node.
+        opener.addheaders = [("Forwarded", "for=unknown")]
         with pytest.raises(urllib.error.HTTPError, match="401"):
             opener.open(first.web_url() + "/cluster/v1/secrets", timeout=PATIENCE)
 

@@ -74,6 +74,8 @@ std::string scope_hint(const GrantRecord& grant, Right right, const AccessObject
 
 // A grant outside the teams has no quota.
 std::string membership_advice(const ClusterState& state, const Caller& caller, Right right) {
+  if (state.grants().empty())
+    return "; the only admins are the users admin and local, and a master's account (--socket)";
   if (caller.name.empty() || is_agent(caller) || !rights_named("developer").has(right) ||
       !personal_grants(state.tables(), caller.name, caller.groups).empty() || !has_teams(state))
     return {};

@@ -13,6 +13,7 @@ using namespace agent_test;
 namespace {
 
 const Caller bob{.name = "bob"};
+const Caller the_owner{.name = "local"};
 const std::string not_decided = "?";
 
 // A gate whose master answers only when the test says so. Everything happens on the node thread.
@@ -81,7 +82,7 @@ TEST_CASE("an agent asks its master about a caller once in a while", "[agentlib]
   });
 }
 
-TEST_CASE("an agent asks nothing about masters, and nothing while there are no permissions",
+TEST_CASE("an agent asks nothing about masters, nor about the owner while there are no grants",
           "[agentlib][access]") {
   GateWorld::run([](GateWorld& world) {
     CHECK(world.check({.is_trusted = true})->empty());
@@ -94,21 +95,23 @@ TEST_CASE("an agent asks nothing about masters, and nothing while there are no p
     REQUIRE(world.questions.size() == 1);
     CHECK(world.questions[0] == wire::AccessQuery{});
     world.answer(false);
-    CHECK(world.check(bob)->empty());
+    CHECK(world.check(the_owner)->empty());
     CHECK(world.questions.size() == 1);
+    for (const Caller& other : {bob, Caller{.name = "agent:a"}, Caller{.token = "cluster_c_d"}})
+      CHECK(*world.check(other) == not_decided);
     world.gate.on_verdict({.is_enforced = true});  // Somebody has got the first rights.
-    CHECK(*world.check(bob) == not_decided);
+    CHECK(*world.check(the_owner) == not_decided);
   });
 }
 
-TEST_CASE("without permissions, an agent only tells its master of commands in tasks",
+TEST_CASE("without grants, an agent only tells its master of the owner's commands in tasks",
           "[agentlib][access]") {
   GateWorld::run([](GateWorld& world) {
     world.gate.on_registration(true);
     world.answer(false);
     world.questions.clear();
-    CHECK(world.check(bob, Right::exec)->empty());
-    CHECK(world.check(bob, Right::exec)->empty());
+    CHECK(world.check(the_owner, Right::exec)->empty());
+    CHECK(world.check(the_owner, Right::exec)->empty());
     REQUIRE(world.questions.size() == 1);
     CHECK(world.questions[0].right == Right::exec);
     world.answer(false);  // Nobody waits for this.
@@ -134,7 +137,7 @@ TEST_CASE("an agent repeats a report of a change until a leader confirms it", "[
   });
 }
 
-TEST_CASE("without a master an agent serves only if there were no permissions",
+TEST_CASE("without a master an agent serves only the owner of a cluster without grants",
           "[agentlib][access]") {
   GateWorld::run([](GateWorld& world) {
     const auto refusal = [](const std::string& why) {
@@ -150,11 +153,12 @@ TEST_CASE("without a master an agent serves only if there were no permissions",
 
     world.gate.on_verdict({.is_enforced = false});
     world.gate.on_registration(false);
-    CHECK(world.check(bob)->empty());
-    world.gate.on_verdict({.is_enforced = true});
+    CHECK(world.check(the_owner)->empty());
     CHECK_FALSE(world.check(bob)->empty());
+    world.gate.on_verdict({.is_enforced = true});
+    CHECK_FALSE(world.check(the_owner)->empty());
     world.is_old = true;  // A master of a version without permissions, or none at all.
-    CHECK(world.check(bob)->empty());
+    CHECK(world.check(the_owner)->empty());
   });
 }
 

@@ -24,11 +24,10 @@ bool is_refused(const Result<wire::AdminBody>& answer) {
 TEST_CASE("a master admits each request over the network only from those who may send it",
           "[node][access]") {
   GuardedMaster master;
-  // Everybody may do everything at first, and nobody can lock themselves out.
-  const wire::SetGrantRequest for_others{table_grants().back()};
-  const auto early = master.ask_when_able("viewer", for_others);
-  REQUIRE_FALSE(early);
-  CHECK_THAT(early.error().context, Contains("cluster rights grant viewer admin"));
+  // Only the owner has rights at first.
+  CHECK(is_refused(master.ask("agent", wire::BeginBackup{})));
+  CHECK(is_refused(master.ask("nobody", wire::GetJobs{})));
+  REQUIRE(master.ask_when_able("admin", wire::SetGrantRequest{table_grants().back()}));
   for (const GrantRecord& grant : table_grants()) {
     CAPTURE(grant.principal);
     REQUIRE(master.ask("admin", wire::SetGrantRequest{grant}));

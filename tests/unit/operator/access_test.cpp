@@ -352,7 +352,7 @@ TEST_CASE("a group of a login provider may have spaces in its name", "[operator]
   CHECK_FALSE(access.allows({.name = "x", .groups = {"Web"}}, Right::view, {.role = "web"}));
 }
 
-TEST_CASE("the first grant is for whoever makes it, over TLS, and needs masters that know it",
+TEST_CASE("the first grant keeps whoever makes it an admin, needs TLS, and masters that know it",
           "[operator][access]") {
   ToolWorld world;
   const auto first = [&](std::string principal, Caller caller, bool is_plain = false) {
@@ -368,12 +368,11 @@ TEST_CASE("the first grant is for whoever makes it, over TLS, and needs masters 
     world.apply_requests();
     return world.outcome();
   };
-  CHECK(first("alice", {.name = "alice"})->code == Errc::unsupported);
+  CHECK(first("local", {.name = "local"})->code == Errc::unsupported);
   world.apply(RaiseFormat{.format = 8});
   CHECK(first("alice", {.name = "alice"}, true)->context.find("plain text") != std::string::npos);
-  CHECK(first("bob", {.name = "alice"})->context.find("cluster rights grant alice admin") !=
-        std::string::npos);
-  CHECK_FALSE(first("alice", {.name = "alice", .from = "10.0.0.9"}));
+  CHECK_FALSE(first("bob", {.name = "alice", .from = "10.0.0.9"}));
+  CHECK(world.state.grants().contains("bob"));
   const AuditRecord& row = world.state.audit()[0];
   CHECK(row.what == "grant admin to alice");
   CHECK(row.from == "10.0.0.9");

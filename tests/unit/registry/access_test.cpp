@@ -1,4 +1,5 @@
 // Tests permissions in the masters' state: who may do what, and who can change that.
+#include "api/model/format.hpp"
 #include "base/bytes/sha256.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/access_objects.hpp"
@@ -36,7 +37,29 @@ const Caller bob{.name = "bob"};
 
 }  // namespace
 
-TEST_CASE("everybody may do everything until the first grant, which gives somebody the permissions",
+TEST_CASE("a new cluster belongs to its owner, and an upgraded one to all its users",
+          "[registry][access]") {
+  const bool is_upgraded = GENERATE(false, true);
+  ClusterState state;
+  const auto apply = [&](const ClusterCommand& command) {
+    state.apply(state.applied().plus(1), command);
+  };
+  if (is_upgraded) apply(RaiseFormat{.format = 12});
+  apply(RaiseFormat{.format = registry::format_of_safe_defaults});
+  const AccessControl access(state);
+
+  CHECK(access.allows({.name = "admin"}, Right::permissions, {}));
+  CHECK(access.allows({.name = "local"}, Right::permissions, {}));
+  CHECK(access.allows(bob, Right::permissions, {}) == is_upgraded);
+  CHECK(access.allows({.name = "agent:a"}, Right::ingress, {}) == is_upgraded);
+  CHECK_FALSE(access.allows({.name = "agent:a"}, Right::members, {}));
+
+  apply(grant("alice", {"admin"}));
+  apply(RemoveGrant{"alice"});
+  CHECK_FALSE(access.allows(bob, Right::view, {}));
+}
+
+TEST_CASE("the first grant gives somebody the permissions, and the last admin remains",
           "[registry][access]") {
   World world;
   const AccessControl access(world.state);
@@ -58,8 +81,7 @@ TEST_CASE("everybody may do everything until the first grant, which gives somebo
   CHECK_THAT(world.refusal(grant("alice", {"viewer"})), Contains("nobody could change"));
   world.apply(RemoveGrant{"bob"});
   world.apply(RemoveGrant{"alice"});
-  CHECK_FALSE(access.has_grants());
-  CHECK(access.allows(bob, Right::members, {}));
+  CHECK(access.allows({.name = "admin"}, Right::members, {}));
 }
 
 TEST_CASE("a grant gives its rights for its role with the subroles, and for its jobs",

@@ -78,7 +78,7 @@ Result<void> set_http_security(const SettingValues& values, const NodePlace& pla
         "without TLS, tokens can be read on the way; write --http-plain if the network is "
         "protected");
   return wrong_settings("--http " + to_string(gateway.listen) +
-                        " lets everybody who reaches it run programs; add --http-tls to admit only "
+                        " would be plain text for other machines; add --http-tls to admit only "
                         "owners of certificates, or --http-plain if the network is protected");
 }
 
