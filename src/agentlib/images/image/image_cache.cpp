@@ -102,9 +102,10 @@ Result<Image> ImageCache::get_current(const std::string& text, const PrepareCall
   auto image = get_named(text.substr(0, at), call, secret);
   if (!image || image->digest == digest) return image;
   // Another agent may still have it.
-  return Error{Errc::failed, "the image " + text.substr(0, at) + " has the digest " +
-                                 image->digest + " on this machine, not the pinned " + digest +
-                                 "; deploy the service again, or set pin_images = false"};
+  return Error{Errc::failed,
+               "the image " + text.substr(0, at) + " has the digest " + image->digest +
+                   " on this machine, not the pinned " + digest +
+                   "; submit the batch or deploy the service again, or set pin_images = false"};
 }
 
 Result<Image> ImageCache::get_built(const std::string& text, const PrepareCall& call,
@@ -164,7 +165,12 @@ Result<std::string> ImageCache::resolve(const std::string& text, const std::stop
     return inspect_digest(skopeo_options(*name, *login), *name, stop);
   });
   if (digest) watch_.note(name->host, "");
-  return digest;
+  if (digest || digest.error().code != Errc::unreachable) return digest;
+  Error error = std::move(digest).error();
+  const ImageRecords records = records_for(text, secret);
+  if (const auto known = records.find_name(*name); known && records.is_complete(known->digest))
+    error.context += cached_tag_suffix;
+  return error;
 }
 
 Result<Image> ImageCache::get_named(const std::string& text, const PrepareCall& call,
@@ -180,7 +186,25 @@ Result<Image> ImageCache::get_named(const std::string& text, const PrepareCall& 
       return *std::move(image);
     }
   }
+<<<<<<< ours
   const auto login = registry_login_for(*name, secret, options_.auth_file, options_.registry);
+=======
+  // A batch pins a tag after its first pull. The later tasks must not need the registry for that.
+  if (const std::size_t at = text.rfind('@'); name->is_remote() && !name->digest.empty()) {
+    const auto tag = parse_image_name(text.substr(0, at), options_.registry);
+    const auto known = tag ? records.find_name(*tag) : std::nullopt;
+    if (known && known->published == name->digest) {
+      if (auto image = records.load(known->digest)) {
+        // The tag's record changes when the tag moves.
+        static_cast<void>(records.save_name(
+            *name,
+            {.digest = known->digest, .manifest = {}, .config = {}, .published = name->digest}));
+        return *std::move(image);
+      }
+    }
+  }
+  const auto login = registry_login_for(*name, secret, options_.auth_file);
+>>>>>>> theirs
   if (!login) return login.error();
   const ImageUser& user = login->user;
   const std::string kind{char('0' + int(user.finds)), user.has_cluster_logins ? '+' : '-'};

@@ -272,7 +272,8 @@ void Workload::add_job_files(const AgentRecord& agent, const PoolSpec& pool,
       load.moving_files = text + ", which have yet to move";
     } else if (!is_terminal(job.state) ||
                live_.at - job.ended_at < pool.keep_outputs.value_or(default_time)) {
-      load.outputs = text + " (keep_outputs)";
+      const bool awaits_download = !pool.keep_outputs && &held == &only_outputs_;
+      load.outputs = text + (awaits_download ? ", which nobody has downloaded" : " (keep_outputs)");
     }
   };
   if (can_send) add(failure_logs_, "failure logs", failure_logs_kept);

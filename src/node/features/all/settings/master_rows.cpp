@@ -137,9 +137,8 @@ void add_master_rows(SettingTable& table, SettingValues& values) {
            "log entries, after this many; also after 64 MiB of them")
       .range(1)
       .shows_default();
-  table.add(
-      "digest-interval", &values.node.digest_interval,
-      "Time between two comparisons of the masters' states; 0s: this master never starts one");
+  table.add("digest-interval", &values.node.digest_interval,
+            "Time between two comparisons of the masters' states; 0s: only in a new cluster");
 }
 
 Result<void> configure_master(const SettingValues& values, const NodePlace& place,
