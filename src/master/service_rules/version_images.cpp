@@ -1,6 +1,5 @@
 #include "master/service_rules/version_images.hpp"
 
-#include "api/model/cached_tags.hpp"
 #include "api/model/format.hpp"
 
 namespace cluster::services {
@@ -42,9 +41,6 @@ Result<std::string> agreed_digest(const std::vector<Result<std::string>>& answer
     agreed = *answer;
   }
   if (!agreed.empty()) return agreed;
-  for (const Result<std::string>& answer : answers) {
-    if (!answer && answer.error().context.ends_with(cached_tag_suffix)) return answer.error();
-  }
   if (!answers.empty() && !answers.front()) return answers.front().error();
   return Error{Errc::unreachable, "no connected agent can look it up"};
 }

@@ -165,12 +165,7 @@ Result<std::string> ImageCache::resolve(const std::string& text, const std::stop
     return inspect_digest(skopeo_options(*name, *login), *name, stop);
   });
   if (digest) watch_.note(name->host, "");
-  if (digest || digest.error().code != Errc::unreachable) return digest;
-  Error error = std::move(digest).error();
-  const ImageRecords records = records_for(text, secret);
-  if (const auto known = records.find_name(*name); known && records.is_complete(known->digest))
-    error.context += cached_tag_suffix;
-  return error;
+  return digest;
 }
 
 Result<Image> ImageCache::get_named(const std::string& text, const PrepareCall& call,
@@ -186,9 +181,6 @@ Result<Image> ImageCache::get_named(const std::string& text, const PrepareCall& 
       return *std::move(image);
     }
   }
-<<<<<<< ours
-  const auto login = registry_login_for(*name, secret, options_.auth_file, options_.registry);
-=======
   // A batch pins a tag after its first pull. The later tasks must not need the registry for that.
   if (const std::size_t at = text.rfind('@'); name->is_remote() && !name->digest.empty()) {
     const auto tag = parse_image_name(text.substr(0, at), options_.registry);
@@ -203,8 +195,7 @@ Result<Image> ImageCache::get_named(const std::string& text, const PrepareCall& 
       }
     }
   }
-  const auto login = registry_login_for(*name, secret, options_.auth_file);
->>>>>>> theirs
+  const auto login = registry_login_for(*name, secret, options_.auth_file, options_.registry);
   if (!login) return login.error();
   const ImageUser& user = login->user;
   const std::string kind{char('0' + int(user.finds)), user.has_cluster_logins ? '+' : '-'};

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/model/cached_tags.hpp"
 #include "api/model/image_pins.hpp"
 #include "base/reasons/reasons.hpp"
 #include "master/controllers/services/move_requests.hpp"
@@ -255,12 +254,11 @@ void started_jobs(const ClusterState& state, const wire::ChangeServiceRequest& r
   }
 }
 
-// True if the version keeps a digest or a cached image only because a lookup has failed.
+// True if the version keeps a digest only because its tag could not be looked up.
 bool keeps_unchecked_image(const ServiceRecord& service, const wire::DeployRequest& deploy) {
   const ServiceVersion* version =
       find_version(service, is_deploying(service) ? service.deployment->to : service.current);
   if (version == nullptr || deploy.image_problem.empty()) return false;
-  if (deploy.image_problem.ends_with(cached_tag_suffix)) return true;
   return std::ranges::any_of(version->images, [&](const auto& pin) {
     const auto found = deploy.images.find(pin.first);
     return is_digest(pin.second) && found != deploy.images.end() && found->second.empty();
