@@ -63,6 +63,7 @@ struct ImportRequest {
   // Returns the manifests for the kustomization among `files` that has this name. If it is missing
   // or fails with `unsupported`, only lists of local files and literal values are accepted.
   std::function<Result<std::string>(const std::string& file)> kustomize{};
+  std::string time_zone{};  // For crontabs without CRON_TZ: "Europe/Berlin". Default: UTC.
 };
 
 // Something that was not converted, or only in part.
@@ -113,7 +114,7 @@ struct ImportedApplication {
 ImportedApplication import_application(const ImportRequest&);
 
 // Makes a request with these files and folders of this machine, and with this program's
-// environment. A folder that has a compose.yaml stands for that file alone.
+// environment and time zone. A folder that has a compose.yaml stands for that file alone.
 // Importing the request runs `kustomize` or `kubectl` for the kustomizations among these files,
 // which may download what they list. Clear its member `kustomize` to prevent that.
 Result<ImportRequest> read_import_files(const std::vector<std::string>& paths);

@@ -162,6 +162,12 @@ class ImportTest(unittest.TestCase):
         checked = program("submit", "--check", "simulation.toml", cwd=self.folder, check=True)
         self.assertIn("a batch of 10 tasks", checked.stdout)
 
+    def test_a_crontab_keeps_the_time_zone_of_this_machine(self):
+        for zone in ("Asia/Tokyo", ":/usr/share/zoneinfo/Asia/Tokyo"):
+            done = program("import", "-", input="0 2 * * * /srv/backup\n", env=os.environ | {"TZ": zone}, check=True)
+
+            self.assertIn('time_zone = "Asia/Tokyo"', done.stdout)
+
     def test_standard_input_is_a_file(self):
         done = self.run_import("-", input=MANIFESTS["compose.yaml"], check=True)
         self.assertIn('image = "haproxy:3"', done.stdout)

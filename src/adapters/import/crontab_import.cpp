@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "adapters/import/formats.hpp"
+#include "api/calendar/time_zone.hpp"
 #include "api/model/cron.hpp"
 
 namespace cluster::importing {
@@ -163,7 +164,8 @@ std::string name_of_command(std::string_view command) {
 
 class CrontabImport {
  public:
-  CrontabImport(Source& source, std::vector<ImportedJob>& jobs) : source_(source), jobs_(jobs) {}
+  CrontabImport(Source& source, std::string zone, std::vector<ImportedJob>& jobs)
+      : source_(source), jobs_(jobs), zone_(std::move(zone)) {}
 
   void read(const Json& lines) {
     has_users_ = has_user_column(lines);
@@ -181,6 +183,10 @@ class CrontabImport {
  private:
   void tell(const std::string& place, std::string what, bool is_loss = true) {
     source_.findings.push_back({place, std::move(what), is_loss});
+  }
+
+  void refuse(const std::string& place, std::string what) {
+    source_.findings.push_back(fatal_finding(place, std::move(what)));
   }
 
   void set(const std::string& name, const std::string& value, const std::string& place) {
@@ -246,12 +252,13 @@ class CrontabImport {
     if (times == "@reboot") return tell(place, "runs when a machine starts, and was left out");
     const std::string user(has_users_ ? take_word(text) : "");
     if (has_users_ && (!is_user_name(user) || text.empty())) {
-      return tell(place, "needs a user and a command in a system crontab, and was left out");
+      return refuse(place, "needs a user and a command in a system crontab, and was left out");
     }
     std::string command;
     for (std::size_t i = 0; i < text.size(); ++i) {
       if (text[i] == '%') {
-        tell(place, "has an input after %, which was left out");
+        refuse(place,
+               "has an input after %, which was left out; write \\% for the character, or a pipe");
         break;
       }
       const bool is_escaped = text.substr(i, 2) == "\\%";
@@ -271,8 +278,9 @@ class CrontabImport {
     tell_no_memory(place, source_.findings);
     check_command(command, place);
     job.job.stages.push_back(std::move(stage));
-    if (zone_.empty() && !std::exchange(has_told_zone_, true)) {
-      tell(place, "is in the time zone of its machine; here it is UTC without a `time_zone`");
+    if (const auto zone = schedules::TimeZone::find(zone_); !zone) {
+      refuse(place,
+             "needs a line such as CRON_TZ=Europe/Berlin before it: " + zone.error().context);
     }
     source_.mark(job, place);
     jobs_.push_back(std::move(job));
@@ -284,7 +292,6 @@ class CrontabImport {
   std::string zone_;
   std::string shell_;
   bool has_users_ = false;
-  bool has_told_zone_ = false;
 };
 
 }  // namespace
@@ -326,7 +333,7 @@ Document read_crontab(std::string_view text, std::vector<std::string>& errors) {
   return builder.take();
 }
 
-void import_crontab(Source& source, std::vector<ImportedJob>& jobs) {
+void import_crontab(Source& source, const std::string& time_zone, std::vector<ImportedJob>& jobs) {
   const Json& file = source.document->value;
   const auto lines = file.is_object() ? file.find("crontab") : file.end();
   // Another format may have a field of this name.
@@ -338,7 +345,7 @@ void import_crontab(Source& source, std::vector<ImportedJob>& jobs) {
                });
       });
   if (!is_read) return source.findings.push_back({"", "is no crontab"});
-  CrontabImport(source, jobs).read(*lines);
+  CrontabImport(source, time_zone, jobs).read(*lines);
 }
 
 }  // namespace cluster::importing

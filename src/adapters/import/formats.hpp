@@ -39,7 +39,7 @@ void import_marathon(Source&, std::vector<ImportedJob>&);
 void import_nomad(Source&, std::vector<ImportedJob>&);
 // Objects of Kubernetes refer to each other, also across files.
 void import_kubernetes(std::vector<Source*>&, bool is_application, std::vector<ImportedJob>&);
-void import_crontab(Source&, std::vector<ImportedJob>&);
+void import_crontab(Source&, const std::string& time_zone, std::vector<ImportedJob>&);
 void import_slurm(Source&, std::vector<ImportedJob>&);
 void import_chronos(Source&, std::vector<ImportedJob>&);
 void import_ecs(Source&, std::vector<ImportedJob>&);

@@ -17,6 +17,12 @@
 namespace cluster::importing {
 namespace {
 
+std::size_t count_mounts(const JobSpec& job) {
+  std::size_t count = 0;
+  for (const StageSpec& stage : job.stages) count += stage.settings.volumes.size();
+  return count;
+}
+
 // "/containers/0/image" becomes "containers[0].image".
 std::string shown_place(std::string_view place) {
   std::string shown;
@@ -103,7 +109,7 @@ class Importer {
       if (format == Format::marathon) import_marathon(source, result_.jobs);
       if (format == Format::nomad) import_nomad(source, result_.jobs);
       if (format == Format::crontab || format == Format::system_crontab)
-        import_crontab(source, result_.jobs);
+        import_crontab(source, request_.time_zone, result_.jobs);
       if (format == Format::slurm) import_slurm(source, result_.jobs);
       if (format == Format::chronos) import_chronos(source, result_.jobs);
       if (format == Format::ecs) import_ecs(source, result_.jobs);
@@ -316,11 +322,12 @@ class Importer {
         result_.jobs.push_back(std::move(one));
         continue;
       }
-      const auto tell = [&](std::string what) {
-        result_.remarks.push_back({.file = one.file,
-                                   .line = one.line,
-                                   .what = std::move(what),
-                                   .is_fatal = is_application_ && !has_suspended_stage(one.job)});
+      const auto tell = [&](std::string what, bool loses_data = false) {
+        result_.remarks.push_back(
+            {.file = one.file,
+             .line = one.line,
+             .what = std::move(what),
+             .is_fatal = loses_data || (is_application_ && !has_suspended_stage(one.job))});
       };
       const std::string wanted = one.job.name;
       for (int number = 2; !names.insert(one.job.name).second; ++number) {
@@ -330,8 +337,10 @@ class Importer {
         tell("has the name " + wanted + " like another job, so it became " + one.job.name);
       }
       std::vector<std::string> told;
+      const std::size_t mounts_before = count_mounts(one.job);
       const std::string problem = make_valid(one, told);
-      for (std::string& what : told) tell(one.job.name + ": " + std::move(what));
+      for (std::string& what : told)
+        tell(one.job.name + ": " + std::move(what), count_mounts(one.job) < mounts_before);
       if (problem.empty()) {
         result_.jobs.push_back(std::move(one));
       } else {

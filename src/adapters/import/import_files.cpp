@@ -80,6 +80,31 @@ Result<void> find_imported_files(const fs::path& folder, std::set<std::string>& 
   return Error{Errc::invalid_argument, folder.string() + ": cannot be read: " + error.message()};
 }
 
+// Returns "localtime" for a zone without a name, which the import then reports.
+std::string local_time_zone(const std::map<std::string, std::string>& environment) {
+  const auto variable = environment.find("TZ");
+  std::string zone = variable == environment.end() ? "/etc/localtime" : variable->second;
+  if (zone.starts_with(':')) zone.erase(0, 1);
+  if (zone.starts_with('/')) {
+    constexpr std::string_view folder = "/zoneinfo/";
+    std::error_code error;
+    if (!fs::exists(zone, error)) return {};
+    // A link within the folder may lead to an older name, so the first one counts.
+    for (int links = 0; zone.find(folder) == zone.npos && fs::is_symlink(zone, error) && links < 8;
+         ++links)
+      zone = (fs::path(zone).parent_path() / fs::read_symlink(zone, error)).string();
+    if (const std::size_t at = zone.find(folder); at != zone.npos) {
+      zone.erase(0, at + folder.size());
+    } else {
+      const auto name = read_imported_file("/etc/timezone");
+      zone =
+          name && variable == environment.end() ? name->substr(0, name->find('\n')) : "localtime";
+    }
+  }
+  if (zone.starts_with("posix/")) zone.erase(0, zone.find('/') + 1);
+  return zone == "Etc/UTC" || zone == "UTC" || zone == "UTC0" ? "" : zone;
+}
+
 }  // namespace
 
 Result<ImportRequest> read_import_files(const std::vector<std::string>& paths) {
@@ -115,6 +140,7 @@ Result<ImportRequest> read_import_files(const std::vector<std::string>& paths) {
     request.environment.emplace(text.substr(0, equals),
                                 text.substr(std::min(equals + 1, text.size())));
   }
+  request.time_zone = local_time_zone(request.environment);
   request.read_file = [](const std::string& file, const std::string& path) {
     return read_imported_file((fs::path(file).parent_path() / path).string());
   };

@@ -64,13 +64,15 @@ TEST_CASE("what only Slurm has is named with its line", "[import]") {
   CHECK(script.file("job").job.settings.after_jobs == Lines{"12"});
   CHECK(stage.settings.placement ==
         std::vector<PlacementRule>{
+            {.attribute = "a100", .rule = PlacementOperator::like, .value = ".*"},
             {.attribute = "fast", .rule = PlacementOperator::like, .value = ".*"},
             {.attribute = "big", .rule = PlacementOperator::like, .value = ".*"},
             {.rule = PlacementOperator::like, .value = "n1|n2"}});
-  CHECK(script.losses() == Lines{"2: sbatch.nodes", "2: sbatch.gres", "2: sbatch.exclusive",
-                                 "3: sbatch.constraint", "3: sbatch.constraint",
-                                 "3: sbatch.exclude", "4: sbatch.dependency", "4: sbatch.nonsense",
-                                 "5: script[1]", "6: script[2]", "6: script[2]"});
+  CHECK(script.losses() == Lines{"2: sbatch.nodes", "2: sbatch.gres", "2: sbatch.gres",
+                                 "2: sbatch.exclusive", "3: sbatch.constraint",
+                                 "3: sbatch.constraint", "3: sbatch.exclude",
+                                 "4: sbatch.dependency", "4: sbatch.nonsense", "5: script[1]",
+                                 "6: script[2]", "6: script[2]"});
 }
 
 TEST_CASE("a script of Slurm may be written for any program", "[import]") {

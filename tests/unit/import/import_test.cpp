@@ -66,9 +66,56 @@ TEST_CASE("lines of a crontab become schedules", "[import]") {
 
   const Converted system = convert("*/5 * * * * root /srv/check\n");
   CHECK(system.stage("check").settings.user == "root");
-  CHECK(system.says("time zone of its machine"));
+  const auto in_zone = [](const std::string& zone, const std::string& first_line) {
+    const std::string text = first_line + "\n0 2 * * * /srv/check\n";
+    return convert(ImportRequest{.files = {{.name = "", .bytes = text}}, .time_zone = zone});
+  };
+  CHECK(in_zone("Asia/Tokyo", "").file("check").schedule.time_zone == "Asia/Tokyo");
+  CHECK(in_zone("Asia/Tokyo", "CRON_TZ=UTC").file("check").schedule.time_zone == "UTC");
+  CHECK(std::ranges::any_of(in_zone("localtime", "").imported.remarks, &Remark::is_fatal));
   CHECK(error_of("0 2 * * *\n", Format::crontab).starts_with("1:1: this is no line of a crontab"));
   CHECK(import_text("{\"crontab\": [1]}")->jobs.empty());
+}
+
+TEST_CASE("a loss that would change results or lose data is an error", "[import]") {
+  const auto is_refused = [](const std::string& text) {
+    return std::ranges::any_of(convert(text).imported.remarks, &Remark::is_fatal);
+  };
+  const auto pod = [](const std::string& fields) {
+    return "apiVersion: v1\nkind: Pod\nmetadata: {name: a}\nspec:\n  volumes: [{name: v, emptyDir: "
+           "{}}]\n"
+           "  containers: [{name: a, image: a, " +
+           fields + "}]\n";
+  };
+  const auto task = [](const std::string& config, const std::string& more = "") {
+    return "job \"a\" {\ngroup \"a\" {\ntask \"a\" {\ndriver = \"docker\"\nconfig {\nimage = "
+           "\"a\"\n" +
+           config + "\n}\n" + more + "\n}\n}\n}\n";
+  };
+  const auto script = [](const std::string& option) {
+    return "#!/bin/sh\n#SBATCH " + option + "\nrun\n";
+  };
+  CHECK_FALSE(is_refused(pod("volumeMounts: [{name: v, mountPath: /v}]")));
+  CHECK(is_refused(pod("volumeMounts: [{name: v, mountPath: /v, subPathExpr: $(POD)}]")));
+  CHECK(is_refused(pod("lifecycle: {postStart: {exec: {command: [setup]}}}")));
+  CHECK_FALSE(is_refused(task("")));
+  CHECK(is_refused(task("volume_driver = \"pxd\"")));
+  CHECK(is_refused(
+      task("", "artifact {\nsource = \"https://a/b\"\noptions { checksum = \"md5:00\" }\n}")));
+  CHECK_FALSE(is_refused(script("--array=1-3")));
+  for (const char* option :
+       {"--array=3-x", "--input=data", "--dependency=singleton", "--test-only"})
+    CHECK(is_refused(script(option)));
+  CHECK(is_refused("0 2 * * * /srv/backup --date=$(date +%F)\n"));
+
+  CHECK(convert(script("--no-requeue")).only().settings.at_most_once);
+  CHECK(convert(script("--gpus=a100:2,v100:1")).only().resources.scalar("gpus") ==
+        Scalar::whole(3));
+  const Converted probes =
+      convert(pod("startupProbe: {exec: {command: [a]}, periodSeconds: 2, failureThreshold: 30}, "
+                  "readinessProbe: {exec: {command: [b]}}"));
+  CHECK(probes.only().settings.checks.size() == 1);
+  CHECK(probes.says("startupProbe is not run"));
 }
 
 TEST_CASE("files that cannot be imported say why", "[import]") {

@@ -63,7 +63,7 @@ inline constexpr FieldTable stateful_set_fields{
       {without_effect, "revisionHistoryLimit", no_history},
       {unsupported, "persistentVolumeClaimRetentionPolicy",
        "volumes stay until `cluster volumes --remove`"},
-      {unsupported, "ordinals"}}}};
+      {unsupported, "ordinals", "instances are numbered from 0", true}}}};
 inline constexpr FieldTable daemon_set_fields{
     "DaemonSet",
     {{{converted, "template updateStrategy minReadySeconds selector"},
@@ -117,13 +117,15 @@ inline constexpr FieldTable claim_fields{
     "PersistentVolumeClaim",
     {{{converted, "accessModes"},
       {without_effect, "resources", "volumes have no limit"},
-      {unsupported, "storageClassName volumeName volumeMode selector dataSource dataSourceRef",
-       "a volume is a directory of a machine"}}}};
+      {unsupported, "storageClassName volumeName volumeMode selector",
+       "a volume is a directory of a machine"},
+      {unsupported, "dataSource dataSourceRef", "the volume would start empty", true}}}};
 inline constexpr FieldTable claim_template_fields{
     "volumeClaimTemplates",
     {{{converted, "accessModes resources storageClassName volumeMode"},
-      {unsupported, "volumeName selector dataSource dataSourceRef volumeAttributesClassName",
-       "write csi.id or csi.snapshot (docs/applications/csi-volumes.md)"}}}};
+      {unsupported, "volumeName selector dataSource dataSourceRef",
+       "write csi.id or csi.snapshot (docs/applications/csi-volumes.md)", true},
+      {unsupported, "volumeAttributesClassName"}}}};
 inline constexpr FieldTable claim_resources_fields{
     "resources of volumeClaimTemplates",
     {{{converted, "requests"}, {without_effect, "limits", "a volume has one size"}}}};
@@ -242,14 +244,15 @@ inline constexpr FieldTable container_fields{
       {without_effect, "terminationMessagePath terminationMessagePolicy",
        "`cluster logs` shows all output"},
       {unsupported, "stdinOnce", "the input stays open"},
-      {unsupported, "volumeDevices resizePolicy restartPolicyRules"}}}};
+      {unsupported, "volumeDevices", "", true},
+      {unsupported, "resizePolicy restartPolicyRules"}}}};
 inline constexpr FieldTable container_port_fields{
     "ports of a container", {{{converted, "name containerPort protocol hostPort hostIP"}}}};
 inline constexpr FieldTable variable_fields{"env", {{{converted, "name value valueFrom"}}}};
 inline constexpr FieldTable variable_source_fields{
     "valueFrom",
     {{{converted, "configMapKeyRef secretKeyRef fieldRef resourceFieldRef"},
-      {unsupported, "fileKeyRef"}}}};
+      {unsupported, "fileKeyRef", "", true}}}};
 inline constexpr FieldTable key_reference_fields{"configMapKeyRef, secretKeyRef",
                                                  {{{converted, "name key optional"}}}};
 inline constexpr FieldTable field_reference_fields{"fieldRef",
@@ -265,7 +268,8 @@ inline constexpr FieldTable resources_fields{
 inline constexpr FieldTable mount_fields{
     "volumeMounts",
     {{{converted, "name mountPath subPath readOnly"},
-      {unsupported, "subPathExpr mountPropagation recursiveReadOnly"}}}};
+      {unsupported, "subPathExpr", "the whole volume would be mounted", true},
+      {unsupported, "mountPropagation recursiveReadOnly"}}}};
 inline constexpr FieldTable container_security_fields{
     "securityContext of a container",
     {{{converted,
@@ -275,7 +279,8 @@ inline constexpr FieldTable container_security_fields{
       {unsupported, "procMount seLinuxOptions windowsOptions"}}}};
 inline constexpr FieldTable capabilities_fields{"capabilities", {{{converted, "add drop"}}}};
 inline constexpr FieldTable seccomp_fields{
-    "seccompProfile, appArmorProfile", {{{converted, "type"}, {unsupported, "localhostProfile"}}}};
+    "seccompProfile, appArmorProfile",
+    {{{converted, "type"}, {unsupported, "localhostProfile", "", true}}}};
 
 inline constexpr FieldTable probe_fields{
     "probes",
@@ -293,7 +298,7 @@ inline constexpr FieldTable exec_fields{"exec", {{{converted, "command"}}}};
 inline constexpr FieldTable lifecycle_fields{
     "lifecycle",
     {{{converted, "preStop stopSignal"},
-      {unsupported, "postStart", "write an init container, or a script"}}}};
+      {unsupported, "postStart", "write an init container, or a script", true}}}};
 inline constexpr FieldTable pre_stop_fields{
     "preStop",
     {{{converted, "exec sleep"}, {unsupported, "httpGet tcpSocket", "the task gets a signal"}}}};

@@ -91,7 +91,10 @@ std::vector<HealthCheck> read_probes(FieldReader<container_fields>& in, PodConte
   auto readiness = read_probe(of_readiness, CheckPurpose::readiness, pod);
   // While a container starts, its other probes do not count.
   if (start && life) life->grace = start->interval * start->failures_max + start->delay;
-  if (start && !life) {
+  if (start && !life && readiness) {
+    of_start.findings().push_back(
+        {of_start.place(), "is not run; the readinessProbe alone says when the task has started"});
+  } else if (start && !life) {
     of_start.findings().push_back(
         {of_start.place(),
          "became a check whether the task is ready, which goes on after the start"});

@@ -75,8 +75,9 @@ inline constexpr FieldTable disk_fields{
 inline constexpr FieldTable volume_fields{
     "volume",
     {{{converted, "name type source read_only"},
-      {unsupported, "access_mode attachment_mode per_alloc mount_options sticky",
-       "a volume is a directory of a machine"}}}};
+      {unsupported, "access_mode attachment_mode", "a volume is a directory of a machine"},
+      {unsupported, "per_alloc", "all instances on a machine would write to one volume", true},
+      {unsupported, "mount_options sticky", "a volume is a directory of a machine"}}}};
 inline constexpr FieldTable network_fields{
     "network",
     {{{converted, "mode port dynamic_ports reserved_ports dns hostname"},
@@ -129,7 +130,7 @@ inline constexpr FieldTable task_fields{
        "artifact service template volume_mount constraint affinity restart shutdown_delay"},
       {without_effect, "logs log_config", "`cluster logs` shows all output"},
       {unsupported, "vault identity identities secret", no_vault},
-      {unsupported, "dispatch_payload", "give the job its input as variables or downloads"},
+      {unsupported, "dispatch_payload", "give the job its input as variables or downloads", true},
       {unsupported, "csi_plugin scaling schedule action actions consul kind"}}}};
 inline constexpr FieldTable lifecycle_fields{"lifecycle", {{{converted, "hook sidecar"}}}};
 inline constexpr FieldTable resources_fields{
@@ -173,7 +174,9 @@ inline constexpr FieldTable config_fields{
       {unsupported,
        "advertise_ipv6_address cpu_hard_limit cpu_cfs_period healthchecks ipv4_address "
        "ipv6_address isolation mac_address memory_hard_limit network_aliases oom_score_adj "
-       "storage_opt volume_driver gpus no_cgroups pull_timeout"}}}};
+       "storage_opt"},
+      {unsupported, "volume_driver", "the data would be in a directory of a machine", true},
+      {unsupported, "gpus no_cgroups pull_timeout"}}}};
 inline constexpr FieldTable docker_mount_fields{
     "mount",
     {{{converted, "type target source readonly"},

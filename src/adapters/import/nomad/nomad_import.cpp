@@ -41,9 +41,9 @@ class JobReader {
     is_system_ = type == "system";
     if (is_system_ || type == "sysbatch") placement_.push_back({.rule = PlacementOperator::unique});
     if (type == "sysbatch") {
-      in.refuse("type",
-                "is sysbatch, which runs a task on each node; here it has one instance, so set "
-                "`instances` to the number of agents");
+      in.fatal("type",
+               "is sysbatch, which runs a task on each node; here it has one instance, so set "
+               "`instances` to the number of agents");
     }
     if (const std::string space = in.text("namespace"); space != "default") source_.project = space;
     meta_ = read_map(in, "meta");
@@ -115,8 +115,9 @@ class JobReader {
       const std::string only = times.text("cron", times.text("spec"));
       if (!only.empty()) crons.insert(crons.begin(), only);
       if (crons.size() > 1) {
-        findings_.push_back({at, "has several times, of which only \"" + crons.front() +
-                                     "\" was converted; copy the job file for each of the others"});
+        findings_.push_back(
+            fatal_finding(at, "has several times, of which only \"" + crons.front() +
+                                  "\" was converted; copy the job file for each of the others"));
       }
       const bool has_overlap = !times.truth("prohibit_overlap", false);
       const std::string zone = times.text("time_zone");

@@ -69,7 +69,7 @@ class TaskReader {
       FieldReader<lifecycle_fields> reader(lifecycle, at, group_.findings);
       hook = reader.text("hook");
       is_sidecar = reader.truth("sidecar", false);
-      if (hook == "poststop") reader.refuse("hook", "is poststop; the task was left out");
+      if (hook == "poststop") reader.fatal("hook", "is poststop; the task was left out");
       if (hook == "poststart" && !is_sidecar) {
         reader.refuse("hook", "is poststart; the program starts again whenever it has ended");
       }
@@ -250,6 +250,12 @@ class TaskReader {
         volume.kind = source.empty() ? VolumeKind::sandbox : VolumeKind::persistent;
         volume.source = source.empty() ? "volumes/" + job_name(target) : job_name(source);
         volume.shared = !source.empty();
+        const Json given = one.is_object() ? one.value("volume_options", Json()) : Json();
+        for (const Json& options : given.is_array() ? given : Json::array({given})) {
+          if (options.contains("driver_config"))
+            in.fatal("volume_options",
+                     "has a driver, but the data would be in a directory of a machine");
+        }
       }
       settings_.volumes.push_back(std::move(volume));
     };
@@ -334,7 +340,7 @@ class TaskReader {
         const std::string checksum = option.text("checksum");
         if (checksum.starts_with("sha256:")) download.sha256 = checksum.substr(7);
         if (!checksum.empty() && !checksum.starts_with("sha256:")) {
-          option.refuse("checksum", "is no SHA-256");
+          option.fatal("checksum", "is no SHA-256, so the file would not be checked");
         }
         if (option.text("archive") == "false") download.extract = false;
       });
@@ -382,7 +388,7 @@ class TaskReader {
       std::string unknown =
           has_own_marks ? "" : render_template(text, in.place_of("data"), group_, name_);
       if (is_environment && !source.empty()) {
-        return in.refuse("source", "is a file of variables; add them to `env`");
+        return in.fatal("source", "is a file of variables; add them to `env`");
       }
       if (is_environment) {
         if (!unknown.empty()) text = with_service_references(text, group_, name_);
@@ -415,8 +421,7 @@ class TaskReader {
       const auto volume = group_.volumes.find(in.text("volume"));
       const std::string target = in.text("destination");
       const bool is_read_only = in.truth("read_only", false);
-      if (volume == group_.volumes.end())
-        return in.refuse("volume", "names no volume of the group");
+      if (volume == group_.volumes.end()) return in.fatal("volume", "names no volume of the group");
       settings_.volumes.push_back({.kind = VolumeKind::persistent,
                                    .source = volume->second,
                                    .target = target,

@@ -13,7 +13,7 @@ inline constexpr FieldTable option_fields{
     {{{converted,
        "job-name array chdir constraint cpus-per-task dependency exclude export gpus gpus-per-node "
        "gpus-per-task gres hold mem mem-per-cpu nodelist nodes ntasks ntasks-per-node signal time "
-       "tmp"},
+       "tmp no-requeue"},
       {without_effect, "output error open-mode", "`cluster logs` shows the output"},
       {without_effect, "partition account qos reservation clusters wckey nice priority",
        "`role`, `class` and `placement` say for whom and where tasks run"},
@@ -29,14 +29,14 @@ inline constexpr FieldTable option_fields{
        "it concerns only Slurm"},
       {unsupported, "exclusive", "ask for all cpus and the memory of a machine"},
       {unsupported, "begin deadline", "write `schedule` or `deadline`"},
-      {unsupported, "no-requeue", "a task that is lost with its machine runs again"},
-      {unsupported, "input", "write < FILE behind the command"},
+      {unsupported, "input", "write < FILE behind the command", true},
+      {unsupported, "container export-file gid test-only uid wrap", "", true},
       {unsupported,
-       "acctg-freq batch bb bbf cluster-constraint container container-id contiguous core-spec "
-       "cpu-freq cpus-per-gpu delay-boot export-file gid gpu-bind gpu-freq gpus-per-socket "
-       "gres-flags licenses mem-per-gpu mincpus network nodefile ntasks-per-gpu power prefer "
-       "profile reboot segment spread-job stepmgr switches test-only thread-spec time-min "
-       "tres-bind tres-per-task uid use-min-nodes wait-all-nodes wrap x11"}}}};
+       "acctg-freq batch bb bbf cluster-constraint container-id contiguous core-spec cpu-freq "
+       "cpus-per-gpu delay-boot gpu-bind gpu-freq gpus-per-socket gres-flags licenses mem-per-gpu "
+       "mincpus network nodefile ntasks-per-gpu power prefer profile reboot segment spread-job "
+       "stepmgr switches thread-spec time-min tres-bind tres-per-task use-min-nodes wait-all-nodes "
+       "x11"}}}};
 
 inline constexpr const FieldTable* all_fields[] = {&option_fields};
 

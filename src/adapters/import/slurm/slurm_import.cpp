@@ -112,6 +112,7 @@ class SlurmImport {
       stage_.resources.set("disk", Scalar::from_double(disk));
     }
     read_gpus_of(in);
+    stage_.settings.at_most_once = in.take("no-requeue") != nullptr;
   }
 
   // Returns a negative number for what is no size.
@@ -125,23 +126,34 @@ class SlurmImport {
 
   void read_gpus_of(Options& in) {
     double gpus = 0;
-    const std::string all = in.text("gres");
-    for (std::string_view text = all; !text.empty();) {
-      const std::string_view one = text.substr(0, text.find(','));
-      text.remove_prefix(std::min(one.size() + 1, text.size()));
-      if (one == "gpu" || one.starts_with("gpu:")) {
-        gpus += static_cast<double>(nodes_) *
-                slurm::read_gpus(one.substr(std::min<std::size_t>(4, one.size())));
-      } else {
-        in.refuse("gres",
-                  "asks for " + std::string(one) + "; name it in `resources` as agents offer it");
-      }
-    }
+    // "a100:2", "2" or "a100"
+    const auto add_one = [&](Options::Name name, std::string_view one, double factor) {
+      gpus += factor * slurm::read_gpus(one);
+      const std::string type(one.substr(0, one.find(':')));
+      const PlacementRule rule{.attribute = type, .rule = PlacementOperator::like, .value = ".*"};
+      if (type.find_first_not_of("0123456789") == type.npos ||
+          std::ranges::count(stage_.settings.placement, rule) > 0)
+        return;
+      stage_.settings.placement.push_back(rule);
+      tell_attribute(type, in.place_of(name.view()), findings_);
+    };
     const auto add = [&](Options::Name name, double factor) {
-      if (const std::string text = in.text(name); !text.empty()) {
-        gpus += factor * slurm::read_gpus(text);
+      const bool has_other_kinds = name.view() == "gres";
+      const std::string all = in.text(name);
+      for (std::string_view text = all; !text.empty();) {
+        const std::string_view one = text.substr(0, text.find(','));
+        text.remove_prefix(std::min(one.size() + 1, text.size()));
+        if (!has_other_kinds) {
+          add_one(name, one, factor);
+        } else if (one == "gpu" || one.starts_with("gpu:")) {
+          add_one(name, one.substr(std::min<std::size_t>(4, one.size())), factor);
+        } else {
+          in.refuse("gres",
+                    "asks for " + std::string(one) + "; name it in `resources` as agents offer it");
+        }
       }
     };
+    add("gres", nodes_);
     add("gpus", 1);
     add("gpus-per-node", nodes_);
     add("gpus-per-task", tasks_);
@@ -152,7 +164,7 @@ class SlurmImport {
     const std::string text = in.text("array");
     if (text.empty()) return;
     const auto array = slurm::read_array(text);
-    if (!array) return in.refuse("array", "is not converted: " + array.error().context);
+    if (!array) return in.fatal("array", "is not converted: " + array.error().context);
     TaskSettings& settings = stage_.settings;
     stage_.instances = array->count;
     settings.array = array->indices;
@@ -171,9 +183,9 @@ class SlurmImport {
     if (text.empty()) return;
     const auto jobs = slurm::read_dependencies(text);
     if (!jobs) {
-      return in.refuse("dependency",
-                       "is no list such as afterok:12,afterany:13; make these jobs stages of one "
-                       "job file, with `after`");
+      return in.fatal("dependency",
+                      "is no list such as afterok:12,afterany:13; make these jobs stages of one "
+                      "job file, with `after`");
     }
     job_.job.settings.after_jobs = *jobs;
     in.refuse("dependency",
