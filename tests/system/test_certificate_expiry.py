@@ -23,13 +23,12 @@ class CertificateExpiryTest(unittest.TestCase):
         cls.certs("init certs")
         cls.certs("member certs --id 1 --host 127.0.0.1 --days 20")
         cls.certs("agent certs --name a --host 127.0.0.1 --days 10")
-        cls.certs("client certs --name alice")
+        cls.certs("client certs --name admin")
         cls.start(PROGRAM, f"master --id 1 --members 1={cls.master} --cluster-id c0ffee --dir m "
                            f"--certs certs/member-1 --http {cls.http} --http-tls --http-login")
         cls.start(PROGRAM, f"agent --masters {cls.master} --listen 127.0.0.1:0 --dir a "
                            "--certs certs/agent-a --http off --no-cgroups")
-        cls.ask("rights grant alice admin --timeout 60s")
-        cls.ask("rights grant prometheus viewer")
+        cls.ask("rights grant prometheus viewer --timeout 60s")
         cls.token = cls.ask("tokens make prometheus --for 8760h").strip()
         until(lambda: "registered" in cls.ask("agents"), 60, "the agent registers")
 
@@ -46,7 +45,7 @@ class CertificateExpiryTest(unittest.TestCase):
 
     @classmethod
     def ask(cls, line, check=True):
-        return program(*line.split(), "--masters", cls.master, "--certs", "certs/client-alice",
+        return program(*line.split(), "--masters", cls.master, "--certs", "certs/client-admin",
                        cwd=cls.folder, check=check).stdout
 
     def get(self, url):
@@ -65,7 +64,7 @@ class CertificateExpiryTest(unittest.TestCase):
         self.assertRegex(self.ask("doctor", check=False),
                          r"For agent \S+ \(\S+\), the certificate expires at .* Also due: member 1\.")
         self.assertIn("warning  expires in", self.certs("show certs/agent-a"))
-        self.assertNotIn("expires in", self.certs("show certs/client-alice"))
+        self.assertNotIn("expires in", self.certs("show certs/client-admin"))
         self.assertCountEqual(problems(), ["master", "agent"])
         self.assertEqual(re.findall(r"_expiring{.*} (\d)", self.ask("metrics")), ["1"] * 3)
 

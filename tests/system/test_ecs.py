@@ -151,25 +151,25 @@ class EcsTest(ClusterTest):
         cluster = Cluster("--masters", "1", "--agents", "1")
         self.addCleanup(cluster.remove)
         self.api = enable_api(cluster, "ecs")
-        old = cluster.json("tokens", "make", "ann")
+        old = cluster.json("tokens", "make", "local")
         self.call("ListClusters", old)
         self.call("ListClusters", old | {"aws_access_key_id": old["aws_access_key_id"][:-4]}, "UnrecognizedClient")
         for file in pathlib.Path(cluster.directory).rglob("secrets.key"):
             file.write_text("ab" * 32 + "\n")
-        self.call("ListClusters", cluster.json("tokens", "make", "ann"))
+        self.call("ListClusters", cluster.json("tokens", "make", "local"))
         self.call("ListClusters", old, "UnrecognizedClient")
 
     def test_keys_have_the_permissions_of_their_user(self):
         keys = {name: json.loads(program("tokens", "make", name, "--json", "--dir", self.cluster.directory,
-                                         check=True).stdout) for name in ("root", "red", "blue", "guest")}
+                                         check=True).stdout) for name in ("admin", "red", "blue", "guest", "nobody")}
         token = pathlib.Path(self.cluster.base, "token")
-        token.write_text(keys["root"]["token"])
+        token.write_text(keys["admin"]["token"])
 
         def as_root(words):
             program(*words.split(), "--dir", self.cluster.directory, check=True,
                     env=dict(os.environ, CLUSTER_TOKEN=str(token)))
 
-        for grant in ("root admin", "red developer --role red", "blue developer --role blue"):
+        for grant in ("admin admin", "red developer --role red", "blue developer --role blue"):
             as_root(f"rights grant {grant}")
             self.addCleanup(as_root, f"rights revoke {grant}")
         arns = {}
@@ -179,16 +179,16 @@ class EcsTest(ClusterTest):
             self.assertTrue(arns[team].endswith("/web:1"))
             self.call("CreateCluster", keys[team], clusterName=team)
             self.call("CreateService", keys[team], cluster=team, serviceName="web", taskDefinition="web")
-        self.call("DescribeTaskDefinition", keys["root"], taskDefinition=arns["red"])
+        self.call("DescribeTaskDefinition", keys["admin"], taskDefinition=arns["red"])
         self.call("DescribeTaskDefinition", keys["blue"], "Client", taskDefinition=arns["red"])
         self.call("DeleteService", keys["blue"], "ClusterNotFound", cluster="red", service="web")
-        self.call("CreateCluster", keys["root"], clusterName="own")
+        self.call("CreateCluster", keys["admin"], clusterName="own")
         as_root("rights grant guest developer --project own")
         self.addCleanup(as_root, "rights revoke guest developer --project own")
         self.register("web", keys["guest"])
         self.assertIn("task definitions",
-                      self.call("DeleteCluster", keys["root"], "InvalidParameter", cluster="own")["message"])
-        self.register("web", fails="AccessDenied")
+                      self.call("DeleteCluster", keys["admin"], "InvalidParameter", cluster="own")["message"])
+        self.register("web", keys["nobody"], fails="AccessDenied")
         self.call("ListClusters", keys["red"] | {"token": "mistyped"}, "InvalidSignature")
         as_root(f"tokens remove {keys['red']['id']}")
         self.call("ListClusters", keys["red"], "UnrecognizedClient")

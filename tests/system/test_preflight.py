@@ -136,9 +136,12 @@ class PreflightTest(unittest.TestCase):
 
     def test_only_the_owner_binds_files_through_the_docker_api(self):
         address = re.search(r"127\.0\.0\.1:\d+", self.cluster("apis", "enable", "docker", check=True).stdout)[0]
+        # Not even an administrator's token replaces the account.
+        token = "Authorization: Bearer " + self.cluster("tokens", "make", "local", check=True).stdout.strip()
 
         def send(user, path, body=None, method="POST"):
-            return user.run("curl", "-s", "--noproxy", "*", "-X", method, "-H", "Content-Type: application/json",
+            login = () if user is self.user else ("-H", token)
+            return user.run("curl", "-s", "--noproxy", "*", *login, "-X", method, "-H", "Content-Type: application/json",
                             "-d", json.dumps(body) if body else "", f"http://{address}{path}", check=True).stdout
 
         registry = Registry()
@@ -158,7 +161,7 @@ class PreflightTest(unittest.TestCase):
         for host in (body["HostConfig"], {"VolumesFrom": ["own"]}):
             self.assertIn("only the user who runs", send(other, "/containers/create", body | {"HostConfig": host}))
         inside = self.cluster("run", "--image", self.image, "--", "/busybox", "wget", "-O-", "--post-data", json.dumps(body),
-                              f"http://{address}/containers/create")
+                              "--header", token, f"http://{address}/containers/create")
         self.assertIn("403 Forbidden", inside.stderr)
         self.assertIn("does not allow", self.cluster("run", "--volume", bind, "--", "true").stderr)
         send(self.user, "/containers/own", method="DELETE")

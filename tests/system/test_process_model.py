@@ -230,6 +230,7 @@ class RootAgentTest(AnyAgent, ClusterTest):
         refused = program("run", *alice, "--image", self.image, "--set", "host_users=true", "--", "true")
         self.assertIn('lacks the right "run-as"', refused.stderr)
 
+        self.cluster("rights", "grant", "alice", "host", check=True)
         self.assertIn("runs in a user namespace", deploy_with_host_network(*alice))
         self.assertNotEqual(self.execute("shop~web", "cat /proc/self/uid_map")[1], "0")
 

@@ -198,6 +198,22 @@ class Strangers(unittest.TestCase):
         self.addCleanup(owner, "leave", "--yes", "--force", "--dir", self.base / "node", check=False)
         self.check_closed(owner, f"https://127.0.0.1:{self.http}")
 
+    @unittest.skipUnless(shutil.which("slirp4netns") and os.path.exists("/dev/net/tun"), "it needs slirp4netns")
+    def test_a_rootless_task_is_not_the_account_that_connects_for_it(self) -> None:
+        user = OrdinaryUser()
+        self.addCleanup(lambda: kill_all(processes_of(user.home)))
+        node = self.start(PROGRAM, "create", "--dir", user.home + "/node", "--advertise", "127.0.0.1", "--listen", "0.0.0.0",
+                          "--port", self.port, "--http-port", self.http, "--foreground", "--json", stdout=subprocess.PIPE,
+                          **user.options)
+        assert node.stdout is not None
+        user.run(PROGRAM, "login", json.loads(node.stdout.readline())["tokens"]["user"], check=True)
+        ask = ["curl", "-sk", "--noproxy", "*", "-o", "/dev/null", "-w", "%{http_code}"]
+        self.assertEqual(user.run(*ask, f"https://127.0.0.1:{self.http}/metrics").stdout, "200")
+        for network in "cluster", "bridge":
+            asked = user.run(PROGRAM, "run", "--set", "confined=true", "--network", network, "--", *ask,
+                             f"https://127.1.0.1:{self.http}/metrics")
+            self.assertIn(asked.stdout, ("401",) if network == "cluster" else ("401", "000"), asked.stderr)
+
     @unittest.skipUnless(EMBEDDED_NODE, "it needs the program embedded_node")
     def test_embedded_node(self) -> None:
         self.make_certificates()

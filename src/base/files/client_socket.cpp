@@ -73,6 +73,12 @@ std::string namespaces_of_process(const std::string& process) {
          proc_link_target(AT_FDCWD, process + "/ns/user");
 }
 
+// These programs make the connections of rootless containers, and run outside them.
+bool connects_for_containers(const std::string& process) {
+  const std::string name = read_file(process + "/comm").value_or("");
+  return name.starts_with("slirp4netns") || name.starts_with("pasta") || name.starts_with("passt");
+}
+
 bool is_held_outside_containers(const ClientSocket& socket) {
   const std::string own = namespaces_of_process("/proc/self");
   DIR* all = ::opendir("/proc");
@@ -83,7 +89,8 @@ bool is_held_outside_containers(const ClientSocket& socket) {
   ::closedir(all);
   // Most clients have just started, so they are among the last.
   return std::any_of(processes.rbegin(), processes.rend(), [&](const std::string& process) {
-    return namespaces_of_process(process) == own && holds_socket(process, socket).value_or(false);
+    return namespaces_of_process(process) == own && holds_socket(process, socket).value_or(false) &&
+           !connects_for_containers(process);
   });
 }
 
