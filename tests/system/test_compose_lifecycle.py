@@ -262,6 +262,8 @@ class DeadAgentTest(ComposeCase):
         self.cluster.kill("agent-1")
 
         self.assertIn("may still run", projects("stop").stderr)
+        self.cluster("scale", "files~db", "1", check=True)
+        until(lambda: "which has its kept files" in self.cluster("why", "files~db").stdout, 40, "it waits for its files")
         self.cluster("up", check=True)
         self.assertEqual(0, projects("start").returncode)
 

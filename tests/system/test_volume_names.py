@@ -77,7 +77,8 @@ class VolumeNamesTest(DockerApiTest):
 
     def test_a_group_waits_for_an_absent_agent_and_does_not_guess_among_copies(self):
         for volume, node in ("twice", "agent-1"), ("twice", "agent-2"), ("away", "agent-2"):
-            self.native("touch d/file", volume, node)
+            rules = f'placement = ["hostname is {node}", "agent unique"]'  # Each agent has its own volume.
+            self.cluster("submit", "--wait", self.job_file("native", "touch d/file", volume, more=rules), check=True)
         self.cluster.kill("agent-2")
         self.addCleanup(self.cluster.up)
         for volume, why in ("twice", "several agents have a volume twice"), ("away", "waits for agent"):

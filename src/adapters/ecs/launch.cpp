@@ -74,11 +74,15 @@ void follow_shared_volumes(ObjectReader& in, StageSpec& stage) {
   const auto volume =
       std::ranges::find(settings.volumes, VolumeKind::persistent, &VolumeMount::kind);
   const bool has_many = in.number(in.has("serviceName") ? "desiredCount" : "count", 0) > 1;
-  const bool runs_apart =
+  if (volume == settings.volumes.end() ||
       (in.has("serviceName") && in.text("schedulingStrategy") == "DAEMON") ||
-      (has_many && count_ports(stage.resources) > 0) ||
-      std::ranges::count(settings.placement, PlacementOperator::unique, &PlacementRule::rule) > 0;
-  if (volume == settings.volumes.end() || runs_apart || in.has("containerInstances")) return;
+      std::ranges::count(settings.placement, PlacementOperator::unique, &PlacementRule::rule) > 0)
+    return;
+  if (in.has("containerInstances") || (has_many && count_ports(stage.resources) > 0)) {
+    // Like `unique`, this rule gives each agent its own volume.
+    return settings.placement.push_back(
+        {.attribute = "agent", .rule = PlacementOperator::at_most, .value = "1"});
+  }
   join_colocation_group(settings, volume_group_prefix + volume_named_after(volume->source));
 }
 

@@ -6,6 +6,7 @@
 #include "base/reasons/reasons.hpp"
 #include "base/task/task_ports.hpp"
 #include "master/jobs/colocations.hpp"
+#include "master/jobs/kept_files.hpp"
 #include "master/jobs/round.hpp"
 #include "master/jobs/task.hpp"
 #include "master/jobs/volume_locations.hpp"
@@ -207,6 +208,14 @@ const AgentRecord* JobCore::choose_anywhere(Time now, const StageKey& stage, con
       round.next = std::min(round.next, until);
       return nullptr;
     }
+  }
+  if (last != nullptr && last->state != AgentRecord::State::gone &&
+      was_stopped_with_files(registry_, job, index)) {
+    refused_[stage] =
+        reasons::volume_agent_unavailable(last->id.value()) +
+        ", which has its kept files; to start without them, remove the service and deploy it again";
+    round.next = std::min(round.next, now + std::chrono::seconds(2));
+    return nullptr;
   }
   const auto choose_without = [&](std::vector<AgentRoom*> kept) {
     std::string why_stale;

@@ -268,6 +268,17 @@ std::optional<FollowedVolume> find_followed(const ClusterState& state, const std
   return page ? std::optional(page->followed.at(volume)) : std::nullopt;
 }
 
+std::optional<SetDocument> record_followed(const ClusterState& state, const std::string& project,
+                                           const std::map<std::string, FollowedVolume>& volumes) {
+  EntryNames names;
+  for (const auto& [name, place] : volumes) {
+    if (find_followed(state, name) != place) names.emplace(ColocationEntry::followed, name);
+  }
+  return store_entries(state, project, names, [&](ColocationRecord& next) {
+    for (const auto& [kind, name] : names) next.followed[name] = volumes.at(name);
+  });
+}
+
 std::optional<SetDocument> follow_volumes(const ClusterState& state,
                                           const std::map<std::string, FollowedVolume>& volumes) {
   const auto is_outdated = [&](const FollowedVolume& place) {

@@ -57,6 +57,10 @@ std::vector<SetDocument> forget_group_volume(const ClusterState&, const std::str
 std::map<std::string, ColocationRecord> colocations_on(const ClusterState&, const AgentId&);
 std::optional<FollowedVolume> find_followed(const ClusterState&, const std::string& volume);
 
+// Returns the next command that stores these entries, also in place of other ones.
+std::optional<SetDocument> record_followed(const ClusterState&, const std::string& project,
+                                           const std::map<std::string, FollowedVolume>&);
+
 // These two change one document at a time, and return none when nothing is left to do.
 // The first keeps existing entries. The second removes the entries of a set that has no target.
 std::optional<SetDocument> follow_volumes(const ClusterState&,

@@ -95,6 +95,7 @@ struct JobEffects {
 };
 
 struct PendingListing;
+struct VolumeLocations;
 
 class JobCore {
  public:
@@ -177,8 +178,9 @@ class JobCore {
                                    Round&);
   std::optional<std::vector<AgentRoom*>> rooms_beyond_quota(const StageKey&, const Account&,
                                                             Round&);
-  bool has_located_volumes(Time now, const StageKey&, std::uint32_t index,
-                           const std::optional<AgentId>& home, Round&);
+  std::optional<VolumeLocations> find_volumes(Time now, const StageKey&, std::uint32_t index,
+                                              const std::optional<AgentId>& home, Round&);
+  bool records_agent(Time now, const StageSpec&, const VolumeLocations&, const AgentId&, Round&);
   bool awaits_group_commit(const StageSpec&, const Round&) const;
   void update_reservations(Time now, const Market&);
   std::uint32_t count_waiting(const StageKey&) const;  // 0 if the job has ended.

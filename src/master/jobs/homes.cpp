@@ -6,6 +6,7 @@
 #include "api/model/format.hpp"
 #include "api/rules/placement_rules.hpp"
 #include "master/jobs/colocations.hpp"
+#include "master/jobs/volume_locations.hpp"
 #include "master/state/backup_holders.hpp"
 #include "master/state/document_index.hpp"
 #include "master/state/volume_sets.hpp"
@@ -172,6 +173,9 @@ std::optional<AgentId> Homes::recorded_home_of(const JobSpec& job, std::uint32_t
 
 std::optional<AgentId> Homes::followed_home_of(const JobSpec& job, std::uint32_t instance,
                                                std::size_t stage) const {
+  if (const AgentId agent = find_recorded_holder(state_, job, stage, instance)) return agent;
+  // A service with a volume on each agent still follows one that a drain moves.
+  if (job.service.empty()) return std::nullopt;
   const StageSpec& spec = job.stages[stage];
   for (const std::string& volume : volumes_to_follow(job, instance, stage)) {
     const auto place = find_followed(state_, volume);

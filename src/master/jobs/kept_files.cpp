@@ -52,8 +52,8 @@ LayerOwner owner_in_other_version(const ClusterState& state, const JobSpec& job,
   return {other, replaced_instance(other->tasks.front(), service, index)};
 }
 
-AgentId agent_that_ran(const ClusterState& state, const JobTask& task) {
-  if (task.attempt == 0) return {};
+const TaskRecord* find_last_run(const ClusterState& state, const JobTask& task) {
+  if (task.attempt == 0) return nullptr;
   const TaskKey key{jobs_framework(), task.task};
   const TaskRecord* last = state.find(key);
   for (auto at = state.history().rbegin(); last == nullptr && at != state.history().rend(); ++at) {
@@ -61,7 +61,12 @@ AgentId agent_that_ran(const ClusterState& state, const JobTask& task) {
   }
   const bool has_run = last != nullptr && last->status.state != TaskState::dropped &&
                        last->status.reason != "launch_failed";
-  return has_run ? last->agent : AgentId();
+  return has_run ? last : nullptr;
+}
+
+AgentId agent_that_ran(const ClusterState& state, const JobTask& task) {
+  const TaskRecord* last = find_last_run(state, task);
+  return last == nullptr ? AgentId() : last->agent;
 }
 
 // Such a volume hides no file of the writable layer.
@@ -133,6 +138,20 @@ AgentId agent_with_files(const ClusterState& state, const JobRecord& job, std::u
       std::ranges::find(tasks, JobTask::State::launched, &JobTask::state) != tasks.end())
     return {};
   return agent_that_ran(state, tasks[index]);
+}
+
+bool was_stopped_with_files(const ClusterState& state, const JobRecord& job, std::uint32_t index) {
+  WallTime started_at;
+  for (const ScalingDecision& one :
+       registry::find_service_record(state, job.spec.service).decisions) {
+    if (one.from == 0) started_at = one.at;
+  }
+  if (started_at == WallTime()) return false;
+  const JobTask& own = job.tasks.front()[index];
+  const JobTask* other = owner_in_other_version(state, job.spec, index).task;
+  const TaskRecord* last =
+      find_last_run(state, other != nullptr && other->ended_at > own.ended_at ? *other : own);
+  return last != nullptr && last->launched_at < started_at;
 }
 
 void label_kept_files(const ClusterState& state, const JobRecord& job, TaskSpec& task) {

@@ -16,6 +16,10 @@ bool passes_files_on(const ClusterState&, const ServiceRecord&);
 AgentId agent_with_files(const ClusterState&, const JobRecord&, std::uint32_t index,
                          bool was_wanted);
 
+// True if the service was stopped after that run. Like a stopped container, the instance then waits
+// for the agent, whereas one that is running is replaced elsewhere.
+bool was_stopped_with_files(const ClusterState&, const JobRecord&, std::uint32_t index);
+
 // Tells the agent which layer belongs to the task.
 void label_kept_files(const ClusterState&, const JobRecord&, TaskSpec&);
 

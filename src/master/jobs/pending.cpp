@@ -366,7 +366,10 @@ Statement JobCore::why_ready(const JobQueueKey& order, std::size_t stage, Listin
     return missing;
   }
   const StageFailure failure = failure_of({order, stage});
-  if (!spec.settings.colocate.empty() && !failure.refusal.empty()) return failure.refusal;
+  const bool waits_for_data = failure.refusal.reason == reasons::volume_agent_unavailable ||
+                              failure.refusal.reason == reasons::volumes_scattered;
+  if (waits_for_data || (!spec.settings.colocate.empty() && !failure.refusal.empty()))
+    return failure.refusal;
   const std::size_t agents = registry_.agents().size();
   constexpr std::size_t stages_in_step = 16;  // `needs_of_stage` looks at each stage.
   if (!listing.spend(1 + job.stages.size() / stages_in_step +

@@ -213,8 +213,10 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
   auto excluded = rooms_beyond_quota(stage, account, round);
   if (!excluded) return std::nullopt;
   const std::optional<AgentId> home = homes_.home_of(record.spec, index, stage.second);
-  if (!has_located_volumes(now, stage, index, home, round)) return std::nullopt;
-  if (awaits_group_commit(spec, round)) return std::nullopt;
+  const std::optional<VolumeLocations> volumes = find_volumes(now, stage, index, home, round);
+  if (!volumes || awaits_group_commit(spec, round)) return std::nullopt;
+  if (!volumes->holders.empty())
+    std::ranges::copy(open_rooms_except(volumes->holders, rooms_), std::back_inserter(*excluded));
   if (home && std::ranges::count(*excluded, rooms_.find(*home)) > 0) return std::nullopt;
   const auto next_agent = [&] {
     return home ? choose_home(stage, *home)
@@ -234,16 +236,7 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
       excluded->push_back(rooms_.find(agent->id));
       continue;
     }
-    if (lacks_group_home(registry_, spec.settings)) {
-      // The commit begins another round. The timer covers a refusal.
-      const std::string& project = spec.settings.project;
-      if (auto groups = record_group_home(registry_, spec.settings, agent->id)) {
-        round.groups.emplace(project, *std::move(groups));
-        round.group_rooms.on_chosen(spec, agent->id);
-      }
-      round.next = std::min(round.next, now + std::chrono::seconds(1));
-      return std::nullopt;
-    }
+    if (records_agent(now, spec, *volumes, agent->id, round)) return std::nullopt;
     Resources need = resources_with_ports(stage, *agent, address.has_value(), round);
     AgentResources parts = split_need(spec, need, rooms_.find(agent->id)->reserved);
     if (const std::uint64_t ports = count_ports(parts.unreserved);
@@ -291,34 +284,65 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
                  .attempt = attempt,
                  .launch = {agent->id, std::move(task), account, std::move(parts.reserved)}};
   }
+  if (!volumes->holders.empty()) {
+    refused_.try_emplace(stage, volumes->waits);
+    round.next = std::min(round.next, now + std::chrono::seconds(1));  // Reports are no events.
+  }
   return std::nullopt;
 }
 
-// Returns false if the task has to wait, for example until the agents of its volumes are committed.
-bool JobCore::has_located_volumes(Time now, const StageKey& stage, std::uint32_t index,
-                                  const std::optional<AgentId>& home, Round& round) {
+// Returns true if the task starts only after this agent is committed for its group or new volumes.
+bool JobCore::records_agent(Time now, const StageSpec& spec, const VolumeLocations& volumes,
+                            const AgentId& agent, Round& round) {
+  const std::string& project = spec.settings.project;
+  if (lacks_group_home(registry_, spec.settings)) {
+    if (auto groups = record_group_home(registry_, spec.settings, agent)) {
+      round.groups.emplace(project, *std::move(groups));
+      round.group_rooms.on_chosen(spec, agent);
+    }
+  } else {
+    if (volumes.unplaced.empty()) return false;
+    std::map<std::string, FollowedVolume> places;
+    for (const std::string& name : volumes.unplaced) places[name] = {agent.value(), role_of(spec)};
+    auto command = record_followed(registry_, project, places);
+    if (!command) return false;
+    round.groups.emplace(project, *std::move(command));
+  }
+  // The commit begins another round. The timer covers a refusal.
+  round.next = std::min(round.next, now + std::chrono::seconds(1));
+  return true;
+}
+
+// Returns none if the task has to wait, for example until the agents of its volumes are committed.
+std::optional<VolumeLocations> JobCore::find_volumes(Time now, const StageKey& stage,
+                                                     std::uint32_t index,
+                                                     const std::optional<AgentId>& home,
+                                                     Round& round) {
   constexpr Duration reconnect_time = std::chrono::seconds(10);
-  if (home && home->empty()) return true;  // It is held back for another reason.
+  if (home && home->empty()) return VolumeLocations();  // It is held back for another reason.
   const JobSpec& job = instances_.record(stage.first).spec;
   const std::string& project = job.stages[stage.second].settings.project;
   VolumeLocations locations = locate_volumes({.state = registry_,
                                               .market = round.market,
                                               .job = job,
                                               .stage = stage.second,
+                                              .instance = index,
                                               .home = home.value_or(AgentId()),
                                               .is_new_leader = now < begun_ + reconnect_time});
   if (locations.problem.empty() && round.market.volumes != nullptr)
     locations.problem = reasons::volume_unavailable.of(
         master::why_volumes_are_unconfirmed(registry_, *round.market.volumes, job, index));
-  if (auto groups = record_volume_agents(registry_, project, locations.found)) {
-    round.groups.emplace(project, *std::move(groups));
-  } else if (locations.problem.empty()) {
-    return true;
-  } else {
+  auto command = record_volume_agents(registry_, project, locations.found);
+  if (!command) command = record_followed(registry_, project, locations.followed);
+  if (command) {
+    round.groups.emplace(project, *std::move(command));
+  } else if (!locations.problem.empty()) {
     refused_[stage] = std::move(locations.problem);
+  } else if (locations.unplaced.empty() || !round.groups.contains(project)) {
+    return locations;
   }
   round.next = std::min(round.next, now + std::chrono::seconds(1));
-  return false;
+  return std::nullopt;
 }
 
 void JobCore::launch(Time now, Place&& place, Round& round) {

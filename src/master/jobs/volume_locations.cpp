@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <set>
 
+#include "api/model/format.hpp"
 #include "api/rules/placement_rules.hpp"
 #include "base/reasons/reasons.hpp"
+#include "base/task/external_volumes.hpp"
 #include "cluster/project_names.hpp"
 #include "master/jobs/colocations.hpp"
+#include "master/jobs/evacuations.hpp"
 #include "master/state/document_index.hpp"
 #include "master/state/task_volumes.hpp"
 #include "master/volume_generations.hpp"
@@ -55,10 +58,36 @@ bool is_behind_lost_home(const ClusterState& state, const std::string& volume,
   return false;
 }
 
-std::set<AgentId> holders_of_volume(const VolumeSearch& search, const std::string& volume) {
-  if (const auto moved = find_followed(search.state, volume);
-      moved && is_usable_copy(search, AgentId(moved->agent), moved->role))
-    return {AgentId(moved->agent)};
+// Returns the agents on which services that exist have this volume. `except` does not count.
+std::set<AgentId> live_homes_of(const ClusterState& state, const std::string& volume,
+                                const std::string& role, const std::string& except = {}) {
+  std::set<AgentId> agents;
+  for (const auto& known : volumes_by_name.lookup(state, volume)) {
+    if (known.key() == except || !documents::services.find(state, known.key()).exists()) continue;
+    for (const VolumeHome& home : known->homes) {
+      const AgentRecord* agent = state.find(AgentId(home.agent));
+      if (home.volume == volume && home.csi.driver.empty() && may_use_volume(role, home.role) &&
+          agent != nullptr && agent->state != AgentRecord::State::gone)
+        agents.insert(agent->id);
+    }
+  }
+  return agents;
+}
+
+// A service's record comes first, because only that follows the choice of another copy.
+AgentId recorded_holder_of(const ClusterState& state, const std::string& volume,
+                           const std::string& role) {
+  const std::set<AgentId> homes = live_homes_of(state, volume, role);
+  if (homes.size() == 1) return *homes.begin();
+  const auto place = find_followed(state, volume);
+  const AgentRecord* agent = place ? state.find(AgentId(place->agent)) : nullptr;
+  if (agent == nullptr || agent->state == AgentRecord::State::gone ||
+      !may_use_volume(role, place->role))
+    return {};
+  return homes.empty() || homes.contains(agent->id) ? agent->id : AgentId();
+}
+
+std::set<AgentId> reported_holders_of(const VolumeSearch& search, const std::string& volume) {
   const master::VolumeReports& reports = *search.market.volumes;
   std::set<AgentId> holders;
   const auto copies = reports.known_copies_of(volume);
@@ -73,7 +102,17 @@ std::set<AgentId> holders_of_volume(const VolumeSearch& search, const std::strin
         is_usable_copy(search, agent, copy->identity.role))
       holders.insert(agent);
   }
-  const bool have_all_reported = reports.all().size() >= search.state.agents().size();
+  return holders;
+}
+
+std::set<AgentId> holders_of_volume(const VolumeSearch& search, const std::string& volume) {
+  const std::string role = role_of(search.job.stages[search.stage]);
+  if (find_followed(search.state, volume)) {
+    if (const AgentId agent = recorded_holder_of(search.state, volume, role)) return {agent};
+  }
+  std::set<AgentId> holders = reported_holders_of(search, volume);
+  const bool have_all_reported =
+      search.market.volumes->all().size() >= search.state.agents().size();
   if (holders.size() == 1 && have_all_reported) return holders;
   // The record also has volumes that their first task has yet to create.
   const std::set<AgentId> homes = service_homes_of(search, volume);
@@ -107,12 +146,212 @@ bool is_missing_at_home(const VolumeSearch& search, const std::string& volume) {
   return reports.of(search.home) != nullptr && reports.find(search.home, volume) == nullptr;
 }
 
+// True if the rules ask for tasks on different agents, so that each of these has its own volumes.
+// A rule for the attribute "agent" also says so of a single task. The numbers of a service's
+// instances change, so none of them is the first.
+bool has_volumes_per_agent(const JobSpec& job, std::size_t stage, std::uint32_t instance) {
+  return std::ranges::any_of(job.stages[stage].settings.placement, [&](const PlacementRule& one) {
+    using enum PlacementOperator;
+    const bool separates = one.rule == unique || one.rule == spread || one.rule == at_most;
+    if (one.attribute == "agent" && (separates || one.rule == apart)) return true;
+    return separates && (instance > 0 || !job.service.empty());
+  });
+}
+
+// A volume that the task must not start without, if any agent has it.
+struct SoughtVolume {
+  std::string name;
+  bool is_binding = true;  // A record of its agent overrides the rules about other tasks.
+  bool is_placed = false;  // If it is new, the task's agent is recorded for it.
+  bool is_lone = false;
+};
+
+// The first start of a service finds what a batch or a removed service has left. Another service
+// that still has the volume would be a second writer.
+bool takes_over(const ClusterState& state, const JobSpec& job, const std::string& volume) {
+  const StageSpec& stage = job.stages.front();
+  return !stage.settings.ordered &&
+         std::ranges::count(registry::find_service_volumes(state, job.service).homes, volume,
+                            &VolumeHome::volume) == 0 &&
+         live_homes_of(state, volume, role_of(stage), job.service).empty();
+}
+
+std::vector<SoughtVolume> sought_volumes(const ClusterState& state, const JobSpec& job,
+                                         std::size_t stage, std::uint32_t instance) {
+  const TaskSettings& settings = job.stages[stage].settings;
+  if (!settings.colocate.empty()) return {};
+  const bool is_per_agent = has_volumes_per_agent(job, stage, instance);
+  const std::vector<std::string> own = volumes_of(job, instance);
+  std::vector<SoughtVolume> all;
+  for (const VolumeMount& mount : mounts_of(settings, job.service, instance)) {
+    if (mount.kind != VolumeKind::persistent || is_external(mount)) continue;
+    if (std::ranges::count(own, mount.source) > 0) {
+      if (instance == 0 && takes_over(state, job, mount.source)) all.push_back({mount.source});
+    } else if (!is_per_agent) {
+      all.push_back({.name = mount.source,
+                     .is_placed = own.empty() && is_on_agent_disk(mount),
+                     .is_lone = is_lone(mount)});
+    } else if (mount.read_only &&
+               std::ranges::count(settings.placement, "agent", &PlacementRule::attribute) == 0) {
+      all.push_back({.name = mount.source, .is_binding = false});
+    }
+  }
+  return all;
+}
+
+// Locates the volumes of a task without a group.
+class UngroupedSearch {
+ public:
+  explicit UngroupedSearch(const VolumeSearch& search)
+      : search_(search),
+        reports_(*search.market.volumes),
+        role_(role_of(search.job.stages[search.stage])) {}
+
+  VolumeLocations run() && {
+    for (const SoughtVolume& volume :
+         sought_volumes(search_.state, search_.job, search_.stage, search_.instance)) {
+      add(volume);
+      if (!result_.problem.empty()) return {.problem = std::move(result_.problem)};
+    }
+    return std::move(result_);
+  }
+
+ private:
+  void add(const SoughtVolume& volume) {
+    const std::string& name = volume.name;
+    const std::set<AgentId> holders = holders_of(name);
+    if (holders.empty()) {
+      if (search_.home.empty())
+        result_.problem = reasons::volume_unavailable.of(why_reports_are_missing(search_, name));
+      if (volume.is_placed && may_record(name)) result_.unplaced.push_back(name);
+      return;
+    }
+    if (!volume.is_placed && is_made_by_instances(name)) return;
+    if (!search_.home.empty()) return check_home(name, holders);
+    restrict_to(name, holders);
+    if (!volume.is_binding || !may_record(name)) return;
+    if (holders.size() == 1) {
+      const VolumeCopy* copy = reports_.find(*holders.begin(), name);
+      result_.followed[name] = {holders.begin()->value(), copy ? copy->identity.role : role_};
+    } else if (volume.is_lone && search_.job.stages[search_.stage].instances == 1) {
+      result_.unplaced.push_back(name);  // Later runs continue the copy that this one takes.
+    }
+  }
+
+  std::set<AgentId> holders_of(const std::string& volume) const {
+    std::set<AgentId> recorded = service_homes_of(search_, volume);
+    recorded.insert(recorded_holder_of(search_.state, volume, role_));
+    recorded.insert(find_volume_agent(search_.state, volume));
+    std::erase_if(recorded, [&](const AgentId& agent) {
+      return search_.state.find(agent) == nullptr ||
+             (agent != search_.home && was_never_created(agent, volume));
+    });
+    std::set<AgentId> reported = reported_holders_of(search_, volume);
+    // A copy without a record may be left over, so only a home or a rule chooses it.
+    const bool has_choice =
+        std::ranges::any_of(recorded, [&](const AgentId& agent) { return is_allowed(agent); });
+    if (!has_choice || !search_.home.empty() ||
+        has_volumes_per_agent(search_.job, search_.stage, search_.instance))
+      recorded.merge(reported);
+    return recorded;
+  }
+
+  // The task for which the agent was recorded may have failed before its start.
+  bool was_never_created(const AgentId& agent, const std::string& volume) const {
+    if (reports_.of(agent) == nullptr || reports_.find(agent, volume) != nullptr) return false;
+    const TasksOfAgent* its = search_.state.tasks_of(agent);
+    return its == nullptr || std::ranges::none_of(its->keys, [&](const TaskKey& key) {
+             const auto& ref = search_.state.find(key)->job;
+             const JobRecord* job = ref ? search_.state.find(ref->job) : nullptr;
+             return job != nullptr &&
+                    std::ranges::count(ties_of(job->spec, ref->stage, ref->index).volumes, volume) >
+                        0;
+           });
+  }
+
+  // Instances that are on different agents have each created a volume of this name.
+  bool is_made_by_instances(const std::string& volume) const {
+    return !search_.job.service.empty() &&
+           std::ranges::any_of(reports_.known_copies_of(volume), [&](const auto& one) {
+             return one.second->identity.creator == search_.job.service;
+           });
+  }
+
+  // The entry of another role's volume stays.
+  bool may_record(const std::string& volume) const {
+    if (search_.state.format() < registry::format_of_colocation_pages ||
+        find_volume_agent(search_.state, volume) ||
+        !live_homes_of(search_.state, volume, role_).empty())
+      return false;
+    const auto known = find_followed(search_.state, volume);
+    if (!known || !is_usable_copy(search_, AgentId(known->agent), {})) return true;
+    const AgentId agent(known->agent);
+    return agent != search_.home && may_use_volume(role_, known->role) &&
+           was_never_created(agent, volume);
+  }
+
+  bool is_allowed(const AgentId& agent) const {
+    return PlacementRules::why_never(search_.job, search_.stage, *search_.state.find(agent))
+        .empty();
+  }
+
+  void check_home(const std::string& volume, const std::set<AgentId>& holders) {
+    if (holders.contains(search_.home) || !is_missing_at_home(search_, volume)) return;
+    refuse("its other volumes are on agent " + search_.home.value() + ", but " + volume +
+               " is on agent " + holders.begin()->value(),
+           volume);
+  }
+
+  void restrict_to(const std::string& volume, const std::set<AgentId>& holders) {
+    const std::string first = holders.begin()->value();
+    std::set<AgentId> allowed = holders;
+    std::erase_if(allowed, [&](const AgentId& agent) { return !is_allowed(agent); });
+    if (allowed.empty())
+      return refuse(
+          "its volume " + volume + " is on agent " + first + ", which its placement rules forbid",
+          volume);
+    if (!result_.holders.empty())
+      std::erase_if(allowed,
+                    [&](const AgentId& agent) { return !result_.holders.contains(agent); });
+    if (allowed.empty())
+      return refuse(
+          "its volume " + volume + " is on agent " + first + ", but its other volumes are not",
+          volume);
+    result_.waits = reasons::volume_agent_unavailable(allowed.begin()->value()) +
+                    (allowed.size() > 1 ? " or another one that has" : ", which has") +
+                    " its volume " + volume;
+    result_.holders = std::move(allowed);
+  }
+
+  void refuse(const std::string& why, const std::string& volume) {
+    result_.problem = reasons::volumes_scattered.of(
+        why + "; use another name, such as that of a copy: `cluster volumes copy " + volume +
+        " NAME --to AGENT`");
+  }
+
+  const VolumeSearch& search_;
+  const master::VolumeReports& reports_;
+  const std::string role_;
+  VolumeLocations result_;
+};
+
 }  // namespace
+
+AgentId find_recorded_holder(const ClusterState& state, const JobSpec& job, std::size_t stage,
+                             std::uint32_t instance) {
+  for (const SoughtVolume& volume : sought_volumes(state, job, stage, instance)) {
+    if (!volume.is_binding) continue;
+    const AgentId agent = recorded_holder_of(state, volume.name, role_of(job.stages[stage]));
+    if (agent && PlacementRules::why_never(job, stage, *state.find(agent)).empty()) return agent;
+  }
+  return {};
+}
 
 VolumeLocations locate_volumes(const VolumeSearch& search) {
   VolumeLocations result;
   const TaskSettings& settings = search.job.stages[search.stage].settings;
-  if (settings.colocate.empty() || search.market.volumes == nullptr) return result;
+  if (!has_ties(settings) || search.market.volumes == nullptr) return result;
+  if (settings.colocate.empty()) return UngroupedSearch(search).run();
   for (const VolumeMount& mount : settings.volumes) {
     const std::string& volume = mount.source;
     if (!is_on_agent_disk(mount)) continue;

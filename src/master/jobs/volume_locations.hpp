@@ -1,12 +1,18 @@
-// Finds the data of volumes that a co-location group is about to use for the first time. Tasks
-// without a group may have created it, and the group must not start on an empty volume of the same
-// name (docs/adr/0052-volume-names-and-attached-output.md).
+// Finds the data of volumes that no instance owns, so that no task starts on an empty volume while
+// another agent has one of that name (docs/adr/0052-volume-names-and-attached-output.md).
+//
+// The agent of such a volume is committed before its first task starts. Agents' reports cover the
+// volumes that have no record, or several copies.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
+#include <set>
 #include <string>
+#include <vector>
 
+#include "api/model/colocation.hpp"
 #include "base/reasons/statement.hpp"
 #include "master/jobs/rooms.hpp"
 #include "master/state/cluster_state.hpp"
@@ -18,6 +24,7 @@ struct VolumeSearch {
   const Market& market;
   const JobSpec& job;
   std::size_t stage = 0;
+  std::uint32_t instance = 0;
   AgentId home{};              // Where the task would run otherwise; empty: anywhere.
   bool is_new_leader = false;  // Agents may still be reconnecting.
 };
@@ -25,9 +32,19 @@ struct VolumeSearch {
 struct VolumeLocations {
   std::map<std::string, AgentId> found{};  // These must be recorded before the task is placed.
   reasons::Statement problem{};            // Why the task has to wait.
+  // The other fields are about a task without a group.
+  std::map<std::string, FollowedVolume> followed{};  // Like `found`.
+  std::vector<std::string> unplaced{};  // The agent that is chosen must be recorded for these.
+  std::set<AgentId> holders{};          // If there are any, the task runs on one of them.
+  reasons::Statement waits{};           // Says so, in case none of them can take it.
 };
 
 VolumeLocations locate_volumes(const VolumeSearch&);
+
+// Returns the agent that the state records for a volume of this task, which has no group. The id is
+// empty if there is none, or the task's placement rules forbid it.
+AgentId find_recorded_holder(const ClusterState&, const JobSpec&, std::size_t stage,
+                             std::uint32_t instance);
 
 // Returns the agents that would refuse the task, each with the volume of which it has a stale copy.
 std::map<AgentId, std::string> find_stale_holders(const ClusterState&, const Market&,

@@ -25,5 +25,6 @@ std::unique_ptr<Actor> make_reservation_actor(Scene&);
 std::unique_ptr<Actor> make_schedule_actor(Scene&);
 std::unique_ptr<Actor> make_service_actor(Scene&);
 std::unique_ptr<Actor> make_upload_actor(Scene&);
+std::unique_ptr<Actor> make_volume_job_actor(Scene&);
 
 }  // namespace cluster::sim

@@ -91,7 +91,7 @@ class CombinedRun {
          {make_project_actor, make_authority_actor, make_service_actor, make_schedule_actor,
           make_gang_actor, make_placement_actor, make_backup_actor, make_drain_actor,
           make_booking_actor, make_reservation_actor, make_upload_actor, make_limit_actor,
-          make_clock_actor})
+          make_clock_actor, make_volume_job_actor})
       actors_.push_back(make(scene_));
     for (const auto make : {make_evacuation_actor, make_pool_actor, make_migration_actor})
       actors_.push_back(make(scene_, *contents_));

@@ -1,4 +1,5 @@
-// Keeps a schedule whose runs join the co-location group of the services, and sometimes fail.
+// Keeps a schedule whose runs share a volume, and sometimes fail. With some seeds, they join the
+// co-location group of the services instead.
 //
 // The rules of sim/schedules/checker.hpp hold, and each failed run is reported to its URL.
 #include <set>
@@ -70,7 +71,12 @@ class ScheduleActor final : public Actor {
     StageSpec& stage = job.stages.front();
     stage.command.argv = {scene_.sometimes(2) ? "fail" : "run", std::to_string(scene_.requests())};
     stage.attempts_max = 1;
-    stage.settings.colocate = application_group;
+    if (is_in_group_) {
+      stage.settings.colocate = application_group;
+    } else {
+      stage.settings.volumes = {
+          {.kind = VolumeKind::persistent, .source = "reports", .target = "/data", .shared = true}};
+    }
     scene_.request(
         wire::DeployRequest{.job = qualified(job, main_project).value(),
                             .schedule = {.times = every_minute,
@@ -80,6 +86,7 @@ class ScheduleActor final : public Actor {
 
   Scene& scene_;
   const std::string name_ = qualified_name(main_project, "report");
+  const bool is_in_group_ = scene_.world.random().chance(1, 3);
   ScheduleChecker checker_;
   std::set<JobId> unreported_;
 };

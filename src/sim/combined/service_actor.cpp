@@ -1,5 +1,6 @@
-// Deploys, scales and moves the services of a project: `web` scales itself, `db` is ordered, and
-// `app` and `cache` are a co-location group with volumes.
+// Deploys, scales and moves the services of a project: `web` scales itself, `db` is ordered,
+// `app` and `cache` are a co-location group with volumes, `notes` only has a volume, and the
+// instances of `files` share one.
 //
 // Each new record of a service is right (sim/tasks/service_rules.hpp). After the faults, all
 // deployments and moves end, and exactly the wanted instances run.
@@ -72,7 +73,7 @@ class ServiceActor final : public Actor {
 
  private:
   using Action = wire::ServiceAction;
-  static constexpr const char* service_names[] = {"web", "db", "app", "cache"};
+  static constexpr const char* service_names[] = {"web", "db", "app", "cache", "notes", "files"};
   static constexpr const char* metrics_url = "http://load";
 
   static bool has_failed(const ServiceRecord& service) {
@@ -86,7 +87,9 @@ class ServiceActor final : public Actor {
 
   void deploy(const std::string& name) {
     const bool is_in_group = name == "app" || name == "cache";
-    JobSpec job = job_of_user(name, JobKind::service, is_in_group ? 1 : 2, "0.5");
+    const bool is_plain = name == "notes" || name == "files";
+    JobSpec job = job_of_user(name, JobKind::service, is_in_group || name == "notes" ? 1 : 2,
+                              is_plain ? "0.1" : "0.5");
     job.stages.front().command.argv = {"serve", std::to_string(scene_.requests())};
     TaskSettings& tasks = job.stages.front().settings;
     ServiceSettings settings;
@@ -102,9 +105,11 @@ class ServiceActor final : public Actor {
                                  .query = "load",
                                  .url = metrics_url}};
     } else {
-      tasks.volumes = {
-          {.kind = VolumeKind::persistent, .source = name + "-data", .target = "/data"}};
-      tasks.ordered = !is_in_group;
+      tasks.volumes = {{.kind = VolumeKind::persistent,
+                        .source = name + "-data",
+                        .target = "/data",
+                        .shared = name == "files"}};
+      tasks.ordered = name == "db";
       settings.volume_moves = tasks.ordered && scene_.sometimes(2);
     }
     if (is_in_group) join_colocation_group(tasks, application_group);

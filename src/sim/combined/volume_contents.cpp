@@ -50,6 +50,9 @@ void VolumeContents::add_machine(SimAgent& agent) {
 void VolumeContents::on_spec(const TaskKey& key, const TaskSpec& spec) {
   const auto label = spec.labels.find(volume_claims_label);
   if (label != spec.labels.end()) claims_[key] = parse_volume_claims(label->second).value();
+  for (const VolumeMount& mount : spec.settings.volumes) {
+    if (mount.shared) shared_.insert(mount.source);
+  }
 }
 
 bool VolumeContents::is_used(const SimAgent& agent, const std::string& volume) {
@@ -67,7 +70,8 @@ void VolumeContents::write(const SimAgent& agent, const TaskKey& key, const std:
   if (const auto known = written_.find(volume); is_start && known != written_.end()) {
     const LastWrite& last = known->second;
     const std::string task = "task " + key.task.value() + " on " + id.value();
-    if (last.has_writer) scene_.violated(task + " is the second writer of " + volume);
+    if (last.has_writer && (last.agent != id || !shared_.contains(volume)))
+      scene_.violated(task + " is the second writer of " + volume);
     if (contents != last.stamp)
       scene_.violated(task + " lacks the last write to " + volume + ", made on " +
                       last.agent.value());

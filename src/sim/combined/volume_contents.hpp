@@ -1,6 +1,7 @@
 // Follows the data of all volumes, whether a move, an evacuation or a pool takes it elsewhere:
 //
-//   - A volume has one writer, which finds the last write of its predecessor.
+//   - A task finds the last write to its volume, whatever the kind of its job.
+//   - A volume has one writer, unless it is shared. Even then, all are on one agent.
 //   - Data is lost only with an agent that an operator gives up. A pool never deletes the last
 //   copy.
 //
@@ -45,6 +46,7 @@ class VolumeContents final : public Actor {
   VolumeDisks disks_;
   std::map<TaskKey, VolumeClaims> claims_;
   std::map<std::string, LastWrite> written_;  // Volumes that were lost have no entry.
+  std::set<std::string> shared_;
   std::set<AgentId> gone_;
   VolumeStamp last_stamp_ = 0;
 };

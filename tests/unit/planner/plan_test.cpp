@@ -82,7 +82,7 @@ TEST_CASE("a plan says which services are interrupted because of their volumes",
   world.steps({.deploy = {}, .drain = {"a", "b"}});
   CHECK_THAT(world.summary, !Contains(note));  // Nothing replaces it.
   world.steps({.deploy = {}, .drain = {world.state.tasks().begin()->second.agent.value()}});
-  CHECK_THAT(world.summary, Contains(note + "; warning: db would start with an empty"));
+  CHECK_THAT(world.summary, Contains("instances of db cannot run elsewhere"));
 }
 
 TEST_CASE("plans and explanations say which instances stay with their volumes", "[planner]") {

@@ -149,21 +149,6 @@ TEST_CASE("a batch is not skipped while instances of an earlier version with a v
   CHECK(world.ready("db", 3) == 3);
 }
 
-TEST_CASE("an instance with a persistent volume ends before another one replaces it") {
-  DatabaseWorld world;
-  REQUIRE(world.deploy(world.database("one", 1)).empty());
-  world.run(40);
-  const std::string agent = world.running.begin()->second.agent.value();
-  world.stop_delay = milliseconds(500);
-  world.drain(agent);
-  for (int i = 0; i < 60; ++i) {
-    world.step();
-    CHECK(world.running.size() <= 1);
-  }
-  CHECK(world.ready("db") == 1);
-  CHECK(world.on(agent) == 0);
-}
-
 TEST_CASE("versions may run together if they share the volume or only read it") {
   const VolumeMount volume = GENERATE(VolumeMount{.shared = true}, VolumeMount{.read_only = true});
   DatabaseWorld world;

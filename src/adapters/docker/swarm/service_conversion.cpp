@@ -352,6 +352,10 @@ void spread_over_agents(const std::vector<AgentInfo>& agents, JobSpec& job) {
     stage.name = "node-" + std::to_string(job.stages.size());
     stage.instances = 1;
     stage.settings.placement = {{.attribute = "agent", .value = agent.id.value()}};
+    // This rule gives each agent its own volumes.
+    if (!stage.settings.volumes.empty())
+      stage.settings.placement.push_back(
+          {.attribute = "agent", .rule = PlacementOperator::at_most, .value = "1"});
     stage.settings.network.aliases.clear();
     if (uses_host_network) job.host_network_stages.push_back(stage.name);
   }

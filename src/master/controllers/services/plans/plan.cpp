@@ -255,7 +255,7 @@ std::string abandoned_volumes_of(const std::vector<wire::PlannedStep>& steps,
     const TaskSettings& settings = job->spec.stages.front().settings;
     for (const VolumeMount& volume : settings.volumes) {
       if (volume.kind != VolumeKind::persistent || !volume.csi.driver.empty()) continue;
-      if (settings.ordered && is_lone(volume)) continue;
+      if (is_lone(volume)) continue;
       warnings.insert("; warning: " + job->spec.name +
                       " would start with an empty or different volume " + volume.source +
                       ", because its data stays on the drained machine");
@@ -303,9 +303,9 @@ std::string stays_of(const std::vector<Happening>& happenings,
   for (const Happening& one : happenings) {
     if (one.kind != Kind::wait || !one.job || waited_before.contains(one.name)) continue;
     const JobRecord* job = state.find(one.job->job);
-    if (job == nullptr || !homes.home_of(job->spec, one.job->index)) continue;
+    if (job == nullptr || !homes.home_of(job->spec, one.job->index, one.job->stage)) continue;
     if (rights.allows(Right::view, registry::object_of(job->spec))) {
-      services.insert(job->spec.service);
+      services.insert(job->spec.service.empty() ? job->spec.name : job->spec.service);
     }
   }
   std::string names;

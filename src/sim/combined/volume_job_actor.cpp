@@ -1,0 +1,50 @@
+// Submits jobs with volumes that belong to no instance and no group: batches, one after the other,
+// and a service without versions. sim/combined/volume_contents.hpp checks what they find there.
+#include "api/model/project_scope.hpp"
+#include "api/wire/task_messages.hpp"
+#include "sim/combined/actors.hpp"
+
+namespace cluster::sim {
+namespace {
+
+class VolumeJobActor final : public Actor {
+ public:
+  explicit VolumeJobActor(Scene& scene) : scene_(scene) {}
+
+  void act(const ClusterState& state) override {
+    const JobSpec keeper = job_with_volume("keeper", JobKind::service, "kept");
+    const JobRecord* service = state.find(keeper.id);
+    if (scene_.phase == RunPhase::removal) {
+      if (service != nullptr && !is_terminal(service->state))
+        scene_.request(wire::StopJobRequest{keeper.id});
+    } else if (service == nullptr && scene_.phase == RunPhase::faults) {
+      scene_.request(wire::SubmitJobRequest{keeper});
+    }
+    const JobSpec next =
+        job_with_volume("tally" + std::to_string(batches_), JobKind::batch, "tally");
+    if (const JobRecord* batch = state.find(next.id)) {
+      if (is_terminal(batch->state)) ++batches_;
+    } else if (scene_.sometimes(4)) {
+      scene_.request(wire::SubmitJobRequest{next});
+    }
+  }
+
+ private:
+  static JobSpec job_with_volume(const std::string& name, JobKind kind, const std::string& volume) {
+    JobSpec job = job_of_user(name, kind, 1, "0.1");
+    job.stages.front().settings.volumes = {
+        {.kind = VolumeKind::persistent, .source = volume, .target = "/data"}};
+    return qualified(job, main_project).value();
+  }
+
+  Scene& scene_;
+  std::uint32_t batches_ = 0;  // So many have ended.
+};
+
+}  // namespace
+
+std::unique_ptr<Actor> make_volume_job_actor(Scene& scene) {
+  return std::make_unique<VolumeJobActor>(scene);
+}
+
+}  // namespace cluster::sim
