@@ -28,8 +28,9 @@ class AbsentMachines(test_recovery.Machines):
             self.ok("agents", "deactivate", name)
         process = self.deploy()
         self.kill("d")
+        self.ok("agents", "drain", "--wait", "30s", "c")
         for name in "cd":
-            self.ok("agents", "gone", name)
+            self.ok("agents", "gone", "--allow-empty", name)
         until(lambda: "cluster join" in self.call("doctor").stdout, 20, "the doctor sees the refused agent")
         until(lambda: "revoked" in self.ok("identities"), 20, "the key of d is revoked")
         self.kill("c")
@@ -96,7 +97,7 @@ class AbsentMachines(test_recovery.Machines):
         process = self.deploy()
         self.kill("b")
 
-        self.assertIn("is gone", self.ok("agents", "gone", "b", "--idempotency-key", "once"))
+        self.assertIn("is gone", self.ok("agents", "gone", "b", "--allow-empty", "--idempotency-key", "once"))
 
         self.assertFalse(alive(process))
 

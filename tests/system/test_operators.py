@@ -39,7 +39,9 @@ class OperatorsTest(unittest.TestCase):
                                    'cpus = 0.01\nmem = 1\ncommand = ["sleep", "1000"]\n')
         until(lambda: drained in self.agents_of(late), 60, "it serves again")
 
-        self.cluster("agents", "gone", drained, check=True)
+        self.assertIn("is connected", self.cluster("agents", "gone", drained).stderr)
+        self.cluster.kill(self.agents()[drained]["hostname"])
+        until(lambda: self.cluster("agents", "gone", drained).returncode == 0, 30, "it is disconnected")
         until(lambda: self.agents_of(late) == {other} and len(self.cluster.running(late)) == 4, 60,
               "what it ran runs elsewhere")
         self.assertEqual(self.agents()[drained]["state"], "gone")

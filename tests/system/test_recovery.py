@@ -17,12 +17,10 @@ from harness import PROGRAM, SLOWNESS, alive, free_ports, kill_all, processes_of
 
 LOCAL = ("--listen", "127.0.0.1", "--agent-port", "0", "--http-port", "0", "--service-addresses", "none",
          "--agent-timeout", "3s", "--log-reserve", "0", "--foreground")
-# Like a database of Compose, it waits for its machine without being ordered.
 DATABASE = """
 name = "db"
 kind = "service"
 shell = "echo $$ >data/pid; exec sleep 600"
-unreachable_max = "8760h"
 volumes = [{ kind = "persistent", source = "rows", target = "data", backup = { %s } }]
 deployment = { healthy_for = "1ms" }
 """
@@ -166,7 +164,9 @@ class Recovery(Machines):
         self.ok(*command)
         until(lambda: self.call("exec", "db", "--", "cat", "data/late").stdout == "late", 30, "db has its last write")
 
-        self.ok("agents", "gone", "b")
+        self.ok("agents", "drain", "--wait", "30s", "b")
+        self.refused("has the volume rows of db", "agents", "gone", "b")
+        self.ok("agents", "gone", "--allow-empty", "b")
         self.ok(*self.advice("volumes recover"))
         self.expect_row()
         until(lambda: "former data" not in self.call("doctor").stdout, 30, "the finding has ended")
@@ -245,7 +245,7 @@ class Recovery(Machines):
 
         self.expect_row()
 
-    def test_a_machine_is_replaced_although_its_connection_is_still_open(self) -> None:
+    def test_a_machine_is_replaced_only_when_its_kernel_no_longer_answers(self) -> None:
         self.join("b", "agent")
         self.ok("agents", "deactivate", "a")
         (self.base / "worker.toml").write_text(WORKER)
@@ -253,6 +253,8 @@ class Recovery(Machines):
         self.ok("agents", "reactivate", "a")
         self.nodes["b"].send_signal(signal.SIGSTOP)
 
+        self.refused("its kernel answers", "replace-machine", "b")
+        self.kill("b")
         self.ok("replace-machine", "b")
 
         self.assertNotIn("worker", self.call("doctor").stdout)

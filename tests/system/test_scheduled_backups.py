@@ -147,7 +147,7 @@ class BucketTest(BackupTest):
         self.assertIsNone(self.next_backup("db.0.data")["problem"])
         self.lose(first)
 
-        self.ok("agents", "gone", first["agent"])
+        self.ok("agents", "gone", "--allow-empty", first["agent"])
         self.ok("volumes", "recover", "--force", "--agent", first["agent"])
 
         self.assertEqual((self.path(self.used("db.0.data")) / "table").read_bytes(), rows)
@@ -232,7 +232,7 @@ class GoneMachineTest(BackupTest):
         (self.path(first) / "table").write_text("rows")
         self.next_backup("db.0.data")
         self.lose(first)
-        self.ok("agents", "gone", first["agent"])
+        self.ok("agents", "gone", "--allow-empty", first["agent"])
         self.next_backup("db.0.data")
 
         self.assertIn("choose --id", self.refused("volumes", "recover", "--force", "db"))
@@ -333,7 +333,7 @@ class StaleCopyTest(BackupTest):
         self.assertIn("keeps its copy on agent", self.cluster(*restore, "--agent", first["agent"], check=True).stderr)
         self.ok("agents", "deactivate", first["agent"])
         self.lose(second)
-        self.ok("agents", "gone", second["agent"])
+        self.ok("agents", "gone", "--allow-empty", second["agent"])
         until(lambda: "--agent chooses an earlier copy" in self.refused(*restore), 30, "the instance has no agent")
 
         self.ok(*restore, "--agent", first["agent"])
@@ -351,7 +351,7 @@ class EmptySuccessorTest(BackupTest):
         (self.path(first) / "table").write_text("rows")
         self.ok("volumes", "backup", "--snapshot", "db.0.data", file)
         self.lose(first)
-        self.ok("agents", "gone", first["agent"])
+        self.ok("agents", "gone", "--allow-empty", first["agent"])
         until(lambda: self.cluster("exec", "db", "--", "true").returncode == 0, 30, "it runs elsewhere")
         self.assertIn("empty volume", self.ok("why", "db"))
 

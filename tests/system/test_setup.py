@@ -129,6 +129,7 @@ class Setup(unittest.TestCase):
         self.addCleanup(self.call, "context", "remove", "both")
         [agent] = self.json("agents")
 
+        self.call("agents", "drain", "--wait", "30s", agent["id"], check=True)
         self.call("agents", "remove", agent["id"], check=True)
         node.terminate()
         self.assertEqual(node.wait(30 * SLOWNESS), 0)

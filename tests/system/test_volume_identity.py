@@ -168,18 +168,81 @@ class DrainTest(VolumeTest):
         self.run_ok("agents", "reactivate", host)
         self.await_starts("imported", 2)
 
-    def test_a_service_that_leaves_its_data_behind_says_so_and_can_return(self):
-        self.deploy("cache", "cpus = 0.1")
-        self.addCleanup(self.remove, "cache")
+    def states(self, volume):
+        return sorted(row["state"] for row in self.cluster.json("volumes") if row["name"] == volume)
+
+    def test_a_plain_service_waits_for_its_data_until_an_operator_gives_that_up(self):
+        self.deploy("plain", "cpus = 0.1")
+        self.addCleanup(self.remove, "plain")
         first = self.used("data")
-        self.assertIn("cache would start with an empty", self.run_ok("plan", "--drain", first["agent"]))
+        self.assertIn("cannot run elsewhere", self.run_ok("plan", "--drain", first["agent"]))
         self.run_ok("agents", "drain", "--wait", "60s", first["agent"])
-        self.await_text("its data was left on agent " + first["agent"], "doctor")
+        self.await_text("which has its volume data", "why", "plain")
+        self.assertEqual(self.states("data"), ["needed"])
+        self.assertEqual(self.cluster("doctor").returncode, 1)
+        self.assertIn("has the volume data of plain", self.cluster("agents", "gone", first["agent"]).stderr)
         self.run_ok("agents", "reactivate", first["agent"])
+        self.await_starts("plain", 2)
+
+    def test_batches_and_later_services_find_the_data_of_earlier_work(self):
+        def job(script, more=""):
+            return self.write("tally.toml", f'name = "tally"\nshell = "{script}"\nvolumes = ["tally:data"]\n{more}')
+
+        self.run_ok("submit", "--wait", job("echo >> data/starts"))
+        [first] = [row for row in self.cluster.json("volumes") if row["name"] == "tally"]
+        self.run_ok("agents", "deactivate", first["agent"])
+        waiting = self.run_ok("submit", job("echo >> data/starts")).strip()
+        elsewhere = self.run_ok("submit", job("true", f'placement = ["hostname unlike {first["hostname"]}"]')).strip()
+
+        self.await_text("which has its volume tally", "why", waiting)
+        self.await_text("its volume tally is on agent " + first["agent"], "why", elsewhere)
+        self.assertEqual(self.states("tally"), ["needed"])
+        self.run_ok("kill", elsewhere)
+        self.deploy("heir", "cpus = 0.1", "tally:data", options=())
+        self.addCleanup(self.remove, "heir")
+        self.await_text("which has its volume tally", "why", "heir")
+        self.run_ok("agents", "reactivate", first["agent"])
+        self.await_starts("heir", 3)
+
+
+class AbsentAgentTest(VolumeTest):
+    up = ("--masters", "1", "--agents", "2", "--agent-timeout", "3s")
+
+    def pause(self, host):
+        """Returns when the masters have given up on the agent, whose tasks run on."""
+        pid = self.cluster.daemons()[host]["pid"]
+        os.kill(pid, signal.SIGSTOP)
+        self.addCleanup(self.await_agents, ["registered"] * 2)
+        self.addCleanup(os.kill, pid, signal.SIGCONT)
+        self.await_agents(["registered", "unreachable"])
+
+    def await_agents(self, states):
+        until(lambda: sorted(row["state"] for row in self.cluster.json("agents")) == states, 40, f"the agents are {states}")
+
+    def test_only_a_service_with_volume_lost_starts_empty_while_its_agent_is_silent(self):
+        self.run_ok("agents", "deactivate", "agent-2")
+        self.deploy("db", "cpus = 0.1")
+        self.deploy("cache", 'cpus = 0.1\nvolume_lost = "1s"', "cached:data")
+        self.run_ok("deploy", self.write("nightly.toml", 'name = "nightly"\nshell = "true"\nvolumes = ["report:data"]\n'
+                                                         'schedule = "0 0 1 1 *"'))
+        self.run_ok("run", "--set", 'volumes=["report:data"]', "--", "true")
+        self.run_ok("agents", "reactivate", "agent-2")
+
+        self.pause("agent-1")
+
+        self.await_text("replaced by an empty volume", "why", "cache")
         self.await_starts("cache", 1)
-        self.run_ok("volumes", "use", "data", "--on", first["hostname"])
-        self.await_starts("cache", 2)
-        self.assertEqual(self.used("data")["agent"], first["agent"])
+        self.assertEqual({(row["name"], row["state"]) for row in self.cluster.json("volumes")},
+                         {("cached", "in use"), ("data", "no answer"), ("report", "no answer")})
+        self.assertIn("cluster replace-machine", self.cluster("agents", "gone", "agent-1").stderr)
+        self.assertIn("no backup of report", self.run_ok("replace-machine", "agent-1", "--dry-run"))
+        self.assertIn("its kernel answers", self.cluster("replace-machine", "agent-1", "--allow-empty").stderr)
+        self.doCleanups()
+        self.await_starts("db", 1)
+        until(lambda: sorted(row["state"] for row in self.cluster.json("volumes") if row["name"] == "cached")
+              == ["in use", "left over"], 30, "the former copy is listed as such")
+        for name in "db", "cache":
+            self.remove(name)
 
 
 class StaleCopyTest(VolumeTest):
@@ -217,7 +280,8 @@ class StaleCopyTest(VolumeTest):
         self.run_ok("volumes", "use", "db.0.data", "--on", first["hostname"])
         self.await_starts("db", 2)
 
-        self.run_ok("agents", "gone", first["agent"])
+        self.run_ok("agents", "drain", "--wait", "60s", first["agent"])
+        self.run_ok("agents", "gone", "--allow-empty", first["agent"])
         self.await_starts("db", 1)
         for command in (["doctor"], ["why", "db"]):
             self.await_text("replaced by an empty volume", *command)

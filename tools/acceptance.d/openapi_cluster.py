@@ -93,7 +93,8 @@ def check() -> bool:
     deploy_with_generated_client(url, token)
     passed = generate_requests(url, token, "--exclude-operation-id-regex", f"^({WITHOUT_AGENT}|{NOT_GENERATED})$")
     [agent] = json.loads(cluster("agents", "--json"))
-    cluster("agents", "gone", agent["id"])
+    cluster("agents", "drain", "--wait", "10m", agent["id"])
+    cluster("agents", "gone", "--allow-empty", agent["id"])
     assert [one["state"] for one in json.loads(cluster("agents", "--json"))] == ["gone"]
     return generate_requests(url, token, "--include-operation-id-regex", f"^({WITHOUT_AGENT})$") and passed
 

@@ -94,6 +94,25 @@ export async function planOfDrain(agent) {
 }
 
 /**
+ * Names the volumes that work needs on this agent.
+ * @param {string} agent
+ */
+export async function volumesAtRisk(agent) {
+  /** @type {{volumes: {name: string, agent: string, needed_by: string}[]} | null} */
+  const all = await get("volume-protection").catch(() => null);
+  if (!all) return h("p", { class: "quiet" }, "It is unknown whether it has volumes.");
+  const names = all.volumes
+    .filter((one) => one.agent === agent && one.needed_by)
+    .map((one) => `${one.name} of ${one.needed_by}`);
+  if (names.length === 0) return null;
+  return h(
+    "p",
+    null,
+    `This is refused while it has the volumes ${names.join(", ")}. Move them, or restore them with “cluster replace-machine ${agent}”.`,
+  );
+}
+
+/**
  * Names the outputs and logs that depend on this agent.
  * @param {string} agent
  */

@@ -6,7 +6,7 @@ import { to } from "../core/router.js";
 import { actionButton } from "../parts/action.js";
 import { badge, callout, facts, heading, since, whenLoaded } from "../parts/basics.js";
 import { eventCard } from "../parts/event_list.js";
-import { filesAtRisk, planOfDrain } from "../parts/plan.js";
+import { filesAtRisk, planOfDrain, volumesAtRisk } from "../parts/plan.js";
 import { RowList } from "../parts/row_list.js";
 import { UsagePlots } from "../parts/usage_plots.js";
 import { amountOf, utilizationCard, utilizationCell } from "../parts/utilization.js";
@@ -138,9 +138,27 @@ function actionsFor(agent, page) {
           `${name} is being drained.`,
           agent.tasks === 0
             ? "The agent runs no task, and will get none until it is activated again."
-            : `The agent gets no new tasks, and those that it runs (${count(agent.tasks)}) end after their grace period. Jobs run theirs elsewhere.`,
+            : `The agent gets no new tasks, and those that it runs (${count(agent.tasks)}) end after their grace period. Jobs run theirs elsewhere, unless they wait for a volume.`,
           true,
           () => planOfDrain(agent.id),
+        )
+      : null,
+    agent.state === "registered"
+      ? actionButton(
+          {
+            label: "Move volumes",
+            right: "agents",
+            path: "drain-agents",
+            body: { attribute: `agent=${agent.id}` },
+            done: `${name} is being drained, and its volumes move.`,
+            question: `Drain ${name}, and move its volumes?`,
+            effect:
+              "The agent gets no new tasks. Its volumes are copied to other agents, and their tasks stop for the last changes and continue there. Keep the machine running until that is done.",
+            isDangerous: true,
+            preview: () => planOfDrain(`agent=${agent.id}`),
+            object: agent,
+          },
+          page,
         )
       : null,
     action(
@@ -149,7 +167,7 @@ function actionsFor(agent, page) {
       `${name} is permanently removed.`,
       "Its tasks count as lost, and this agent is rejected permanently. This cannot be undone. Only do this if the machine will not return.",
       true,
-      () => filesAtRisk(agent.id),
+      async () => h("div", null, await volumesAtRisk(agent.id), await filesAtRisk(agent.id)),
     ),
   ];
 }

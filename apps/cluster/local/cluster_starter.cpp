@@ -188,7 +188,7 @@ Result<void> ClusterStarter::give_up_other_agents(CliClient& client) {
           std::any_of(cluster_.agents.begin(), cluster_.agents.end(),
                       [&](const LocalDaemon& agent) { return agent.endpoint == row.endpoint; });
       if (is_own || row.state == AgentPresence::gone) continue;
-      auto done = client.remove_agent(row.id.value()).get();
+      auto done = client.remove_agent(row.id.value(), {.force = true}).get();
       if (!done) return std::move(done).error();
     }
     return {};

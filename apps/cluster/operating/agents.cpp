@@ -168,11 +168,13 @@ void warn_of_staying_volumes(const Client& client, const std::string& agent) {
   const auto all = client.volume_protection().get();
   if (!all) return;
   for (const VolumeProtection& volume : all->volumes) {
-    if (volume.agent != agent || volume.service.empty()) continue;
-    const auto spec = client.service_spec(volume.service).get();
-    if (!spec || spec->service_settings.volume_moves) continue;
+    if (volume.agent != agent || (volume.service.empty() && volume.needed_by.empty())) continue;
+    if (!volume.service.empty()) {
+      const auto spec = client.service_spec(volume.service).get();
+      if (!spec || spec->service_settings.volume_moves) continue;
+    }
     return complain(
-        fmt::format("warning: volumes such as {} stay, so their services wait or start empty; "
+        fmt::format("warning: volumes such as {} stay, so the work that needs them waits; "
                     "`cluster agents drain --move-volumes {}` moves them",
                     volume.name, agent));
   }
@@ -270,6 +272,15 @@ CliCommand add_change(CliCommand agents, const AgentsList& list, AgentAction act
   return command;
 }
 
+CliCommand add_removal(CliCommand agents, const AgentsList& list, const char* name,
+                       const char* help) {
+  const auto options = std::make_shared<ChangeAgentOptions>();
+  const CliCommand command = add_change(agents, list, AgentAction::gone, name, help, options);
+  command.flag("--allow-empty", options->change.force,
+               "Give up its volumes, so that their work starts empty; the machine must be off");
+  return command;
+}
+
 void add_label_command(CliCommand agents, const AgentsList& list) {
   const auto options = std::make_shared<ChangeAgentOptions>();
   const CliCommand command =
@@ -358,13 +369,14 @@ void add_agents(CliCommand program) {
   add_change(agents, list, AgentAction::reactivate, "reactivate",
              "Uncordon an agent, or cancel its drain")
       .footer("Examples:\n  cluster agents reactivate web-7");
-  add_change(agents, list, AgentAction::gone, "gone", "Declare an agent permanently lost")
+  add_removal(agents, list, "gone", "Declare an agent permanently lost")
       .footer(
           "Examples:\n  cluster agents gone web-7\n\n"
-          "Use it for a destroyed machine. Its tasks count as lost. If the agent comes back after "
-          "all,\n"
-          "it is rejected and kills its tasks; with a new directory the machine can join again.");
-  add_change(agents, list, AgentAction::gone, "remove", "The same as `gone`")
+          "Use it for a destroyed machine, or after a drain. Its tasks count as lost, and the "
+          "agent "
+          "is\nrejected if it returns. It is refused while work needs the agent's volumes: move "
+          "them with\n`drain --move-volumes`, or restore them with `cluster replace-machine`.");
+  add_removal(agents, list, "remove", "The same as `gone`")
       .footer("Examples:\n  cluster agents remove web-7");
   add_label_command(agents, list);
   add_maintain(agents, list);

@@ -178,7 +178,8 @@ const FieldTable<VolumeProtection>& volume_protection_table() {
        [](const Row& row, WallTime now) { return shown_backup_age(row.missing_at, now); }},
       {"lacks_restore_room", &Row::lacks_restore_room},
       {"leftovers", &Row::leftovers, backup_leftover_table()},
-      {"returned", &Row::returned, returned_copy_table()}};
+      {"returned", &Row::returned, returned_copy_table()},
+      {"needed_by", or_null(&Row::needed_by)}};
   return table;
 }
 

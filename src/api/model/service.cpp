@@ -201,7 +201,7 @@ std::string problem_of_ordered(const ServiceSettings& settings, const StageSpec&
   for (const VolumeMount& volume : stage.settings.volumes) {
     if (has_one_writer(volume) && settings.volume_lost != waits_for_volumes) {
       return "volume_lost is set, but an instance would take its external volume from a machine "
-             "that may still write to it; leave it out, and use `cluster agents gone`";
+             "that may still write to it; leave it out, and use `cluster replace-machine`";
     }
     // The name on agents has those of the service and the instance too.
     constexpr std::size_t length_max = 50;

@@ -137,7 +137,7 @@ std::string command_of_remedy(const Remedy& remedy, bool is_joined) {
                          shell_word(remedy.directory));
     case reactivate_agent: return command_about("agents reactivate", agent);
     case evacuate_agent: return command_about("agents drain --move-volumes", agent, " --wait");
-    case remove_agent: return command_about("agents gone", agent);
+    case remove_agent: return command_about("agents gone", agent, " --allow-empty");
     case replace_machine:
       return command_about("replace-machine", remedy.member ? member : agent,
                            remedy.replacement ? restore_words(*remedy.replacement) : "");

@@ -360,6 +360,8 @@ Op<AgentInfo> Client::cancel_maintenance(std::string agent, ChangeOptions option
 
 Op<AgentInfo> Client::remove_agent(std::string agent, ChangeOptions options) const {
   wire::AdminBody request = wire::ChangeAgentRequest{.to = wire::ChangeAgentRequest::Gone()};
+  if (options.force)
+    request = wire::ChangeAgentRequest{.to = wire::ChangeAgentRequest::GoneWithVolumes()};
   return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
                       std::move(options));
 }

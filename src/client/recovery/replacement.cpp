@@ -18,6 +18,7 @@
 #include "base/reasons/sentences.hpp"
 #include "client/advice/lost_volumes.hpp"
 #include "client/advice/replacement_rules.hpp"
+#include "client/agents/machine_probe.hpp"
 #include "client/lookups/feature_objects.hpp"
 #include "client/lookups/missing_feature.hpp"
 #include "client/masters/reports.hpp"
@@ -45,6 +46,7 @@ class MachineReplacer {
                                    return check_permissions({Right::agents, Right::view});
                                  }},
                             {.round = [this] { return confirm_loss(); }},
+                            {.run = [this] { return check_silence(); }},
                             {.run = [this] { return prepare_rules(); }},
                             {.round = [this] { return follow_rules(false); }},
                             {.run = [this] { return list_services(); }}});
@@ -136,6 +138,16 @@ class MachineReplacer {
                          {.patience = 2 * report_timeout});
     }
     return true;
+  }
+
+  // A plan is also shown for a machine that has yet to be switched off.
+  Result<void> check_silence() {
+    const auto agents = call_.ask<wire::AgentRows>(wire::GetAgents()).get();
+    if (!agents) return agents.error();
+    auto is_off = check_machine_is_off(call_, *agents, plan_.agent);
+    if (is_off || !options_.dry_run) return is_off;
+    warnings_.push_back(is_off.error().context);
+    return {};
   }
 
   Result<void> prepare_rules() {
@@ -234,8 +246,8 @@ class MachineReplacer {
           "the masters were restored; if a volume of {} has moved to {} since their backup, that "
           "copy is given up",
           volumes.service, plan_.hostname));
+      plan_.warnings.push_back(warnings_.back());
     }
-    plan_.warnings.insert(plan_.warnings.end(), warnings_.begin(), warnings_.end());
     return {};
   }
 

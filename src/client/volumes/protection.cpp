@@ -13,6 +13,7 @@
 #include "api/wire/protection_messages.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "client/agents/agent_finder.hpp"
+#include "client/agents/machine_probe.hpp"
 #include "client/steps/on_thread.hpp"
 #include "client/volumes/volume_work.hpp"
 #include "cluster/project_names.hpp"
@@ -217,6 +218,15 @@ Result<void> recover_work(const std::string& name, const RecoverVolumeOptions& g
   const auto is_staged = masters_know(context.call, wire::GetVolumeRestores()).get();
   if (!is_staged) return is_staged.error();
   if (auto fits = fit_recovery(name, *chosen, options, *agents, context); !fits) return fits;
+  // The restored volume would get a writer while the original still has one.
+  std::set<std::string> probed;
+  for (const VolumeProtection& one : *chosen) {
+    if (options.dry_run || !options.new_name.empty() || is_on_connected_agent(one, *agents) ||
+        !probed.insert(one.agent).second)
+      continue;
+    if (auto is_off = check_machine_is_off(context.call, *agents, one.agent); !is_off)
+      return is_off;
+  }
   // Older leaders restore each instance alone.
   if (!*is_staged && options.replicas == ReplicaRestore::alone)
     options.replicas = ReplicaRestore::ask;

@@ -73,13 +73,42 @@ void mark_snapshots(std::vector<VolumeInfo>& volumes) {
   }
 }
 
-void add_scheduled_backups(const Call& call, const std::string& agent, VolumeList& list) {
+// Without `ordered`, only its creator says that a copy on another agent was a service's.
+const VolumeUser* find_user_of_row(const std::vector<VolumeUser>& users, const wire::VolumeRow& row,
+                                   const AgentId& agent) {
+  if (const VolumeUser* user = find_user(users, row.name, agent)) return user;
+  const auto former = std::ranges::find_if(users, [&](const VolumeUser& one) {
+    return one.home.volume == row.name && one.service == row.creator && one.home.csi.driver.empty();
+  });
+  return former == users.end() ? nullptr : &*former;
+}
+
+// Only the masters know what schedules, batches and shared mounts wait for.
+void add_needs(const VolumeProtectionList& known, const std::string& agent,
+               const std::set<std::string>& answered, VolumeList& list) {
+  std::set<std::pair<std::string, std::string>> needed;
+  for (const VolumeProtection& one : known.volumes) {
+    if (!one.needed_by.empty()) needed.emplace(one.agent, one.name);
+  }
+  for (VolumeInfo& volume : list.volumes) {
+    if (needed.erase({volume.agent, volume.name}) > 0 && volume.state == VolumeState::unused)
+      volume.state = VolumeState::needed;
+  }
+  for (const auto& [holder, name] : needed) {
+    if (!answered.contains(holder) && (agent.empty() || agent == holder))
+      list.volumes.push_back({.name = name, .agent = holder, .state = VolumeState::no_answer});
+  }
+}
+
+void add_protection(const Call& call, const std::string& agent,
+                    const std::set<std::string>& answered, VolumeList& list) {
   const auto known = get_volume_protection(call, "").get();
   if (!known) {
     if (!list.volumes.empty())
       list.warnings.push_back("the backups of volumes are not known: " + known.error().message());
     return;
   }
+  add_needs(*known, agent, answered, list);
   std::map<std::pair<std::string, std::string>, WallTime> times;
   std::set<std::pair<std::string, std::string>> returned;
   for (const VolumeProtection& one : known->volumes) {
@@ -111,16 +140,17 @@ Result<VolumeList> volumes_call(const Call& call, const VolumeLookupOptions& opt
     list.warnings.push_back("the services of volumes are not known: " + users.error().message());
   }
   hide_moved_volumes(known->answers, known->users);
+  std::set<std::string> answered;
   for (const auto& [agent, volumes] : known->answers) {
+    answered.insert(agent.id.value());
     for (const wire::VolumeRow& row : volumes.rows) {
       list.volumes.push_back(
-          volume_info_of(row, find_user(known->users, row.name, agent.id), agent));
+          volume_info_of(row, find_user_of_row(known->users, row, agent.id), agent));
     }
   }
   for (const VolumeUser& user : known->users) {
     const std::string& agent = user.home.agent;
-    const auto is_its = [&](const auto& answer) { return answer.agent.id.value() == agent; };
-    if (agent.empty() || std::ranges::any_of(known->answers, is_its)) continue;
+    if (agent.empty() || answered.contains(agent)) continue;
     if (!options.agent.empty() && options.agent != agent) continue;
     list.volumes.push_back({.name = user.home.volume,
                             .agent = agent,
@@ -129,7 +159,7 @@ Result<VolumeList> volumes_call(const Call& call, const VolumeLookupOptions& opt
                             .state = VolumeState::no_answer});
   }
   mark_snapshots(list.volumes);
-  if (list.warnings.empty()) add_scheduled_backups(call, options.agent, list);
+  if (list.warnings.empty()) add_protection(call, options.agent, answered, list);
   std::erase_if(list.volumes, [&](const VolumeInfo& one) {
     return !call.shows(qualified_name(project_of_reserved_volume(one.name), one.name));
   });

@@ -7,6 +7,7 @@
 #include "api/model/task_ends.hpp"
 #include "cluster/text.hpp"
 #include "master/machine_maintenance.hpp"
+#include "master/needed_volumes.hpp"
 #include "master/parts/absences.hpp"
 #include "master/parts/absent_tasks.hpp"
 #include "master/parts/activity.hpp"
@@ -191,6 +192,7 @@ void Agents::check_unreachable(Timestamp at, Effects& effects) {
   for (const auto& [since, id] : unreachable) {
     const bool is_coming_back = agents_.contains(id);
     if (is_coming_back || parts_.absences.of(id, at.now) < limit) continue;
+    if (!loss_of_removal(parts_.state, volumes_, id).empty()) continue;  // An operator decides.
     return effects.propose(
         audited("the masters' own rule", "declare agent " + id.value() + " gone", at.wall,
                 DeclareGone{.agent = id, .reason = "unreachable for too long", .at = at.wall}));

@@ -495,10 +495,9 @@ class Explainer {
                                    std::string(is_local ? "restore the last backup"
                                                         : "attach the volume elsewhere") +
                                    ": `cluster replace-machine " + home->agent + "`");
-      if (!is_local) return true;
+      if (!is_local || !job.spec.stages.front().settings.colocate.empty()) return true;
       add_once(answer.changes,
                "start without its data: `cluster volumes use " + home->volume + " --empty`");
-      if (!job.spec.stages.front().settings.colocate.empty()) return true;
       add_once(answer.changes,
                "let instances begin anew after some time: deploy the job file with volume_lost = "
                "\"30m\"");

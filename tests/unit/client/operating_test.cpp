@@ -34,6 +34,10 @@ TEST_CASE("changes of an agent yield it, and respect its revision", "[client][op
   CHECK(error_of(client.reserve_resources("host-0", {.resources = part.resources})).code ==
         Errc::invalid_argument);
   CHECK(error_of(client.schedule_maintenance("host-0", {})).code == Errc::invalid_argument);
+  CHECK_THAT(error_of(client.remove_agent("host-0", {.force = true})).context,
+             Catch::Contains("is connected"));
+  value_of(client.drain_agent("host-0"));
+  value_of(client.wait_until_drained("host-0"));
   CHECK(value_of(client.remove_agent("host-0")).state == AgentPresence::gone);
 }
 

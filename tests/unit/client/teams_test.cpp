@@ -45,7 +45,7 @@ TEST_CASE("a team's name stays reserved while an agent is away", "[client][teams
   }));
   CHECK_FALSE(found_team(cluster, "shop"));
   CHECK_FALSE(found_team(cluster, "shop", {.role = "shop"}));
-  value_of(client.remove_agent("host-0", {.force = true}));
+  value_of(client.remove_agent("host-0"));
   value_of(client.remove_team("shop", {.volumes = true}));
   CHECK(value_of(found_team(cluster, "shop")).role == "shop.2");
 }

@@ -87,12 +87,13 @@ TEST_CASE("a launch that meets a drain on its way is dropped", "[operator]") {
   CHECK(world.service("a") == Service::drained);
 }
 
-TEST_CASE("an agent that was declared gone is sent away, and refused when it comes back",
+TEST_CASE("an agent can be declared gone unless it is connected, and is refused when it returns",
           "[operator]") {
   Operated world;
   auto [agent, framework] = world.running();
+  CHECK(world.change("a", Change::GoneWithVolumes{})->code == Errc::failed);
+  world.hang_up(agent);
   CHECK_FALSE(world.change("a", Change::Gone{}));
-  CHECK_FALSE(world.is_open(agent));
   CHECK(world.heard<wire::Update>(framework).at(0).status.reason == "agent_gone");
   const SessionId back = world.agent("a");
   const auto refused = world.heard<wire::AgentRefused>(back);

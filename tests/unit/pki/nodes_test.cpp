@@ -204,8 +204,11 @@ TEST_CASE("revocation ends the connections of users, agents and masters on every
   REQUIRE(bob.open(impostor, Lane::admin));
 
   check_revocation(alice.folder(), [&] { value_of(site.admin().revoke_identity("alice")); });
-  check_revocation(stolen.folder(),
-                   [&] { value_of(site.admin().remove_agent(stolen.agent().value())); });
+  check_revocation(stolen.folder(), [&] {
+    value_of(site.admin().drain_agent(stolen.agent().value()));
+    value_of(site.admin().wait_until_drained(stolen.agent().value()));
+    value_of(site.admin().remove_agent(stolen.agent().value()));
+  });
   check_revocation(third.folder(),
                    [&] { value_of(site.admin().change_members({.remove = {NodeId(3)}})); });
 

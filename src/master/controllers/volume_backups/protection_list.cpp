@@ -11,6 +11,7 @@
 #include "base/task/backup_policy.hpp"
 #include "master/controllers/volume_backups/archives.hpp"
 #include "master/jobs/colocations.hpp"
+#include "master/needed_volumes.hpp"
 #include "master/state/project_gate.hpp"
 #include "master/state/task_volumes.hpp"
 #include "master/volume_generations.hpp"
@@ -174,12 +175,30 @@ void add_silent_groups(const BackupFacts& facts, std::map<std::string, VolumeBac
   }
 }
 
+// Adds the other volumes that work waits for, so that no replacement gives them up unnoticed.
+void add_silent_needed(const BackupFacts& facts, const std::vector<master::NeededVolume>& needed,
+                       std::map<std::string, VolumeBackupHistory>& all) {
+  std::set<std::pair<std::string, std::string>> known;
+  for (const auto& [key, history] : all) known.emplace(history.volume, history.agent);
+  for (const master::NeededVolume& one : needed) {
+    if (one.has_instance || facts.reports.of(one.agent) != nullptr ||
+        known.contains({one.name, one.agent.value()}))
+      continue;
+    all.try_emplace(key_of_backups(one.name), VolumeBackupHistory{.volume = one.name,
+                                                                  .identity = {.role = one.role},
+                                                                  .agent = one.agent.value()});
+  }
+}
+
 }  // namespace
 
 std::vector<ListedVolume> list_protection(const BackupFacts& facts) {
   std::map<std::string, VolumeBackupHistory> all;
   for (const auto& history : documents::volume_backups.all(facts.state))
     locate(all[history.key()] = *history, facts, nullptr);
+  const std::vector<master::NeededVolume> needed = master::needed_volumes(facts.state);
+  std::map<std::pair<std::string, std::string>, std::string> users;
+  for (const master::NeededVolume& one : needed) users[{one.name, one.agent.value()}] = one.user;
   std::set<std::string> names;
   std::set<std::string> scheduled;
   for (const auto& [agent, report] : facts.reports.all()) {
@@ -187,19 +206,23 @@ std::vector<ListedVolume> list_protection(const BackupFacts& facts) {
   }
   for (const std::string& name : names) {
     for (const LiveVolume& live : live_volumes(facts.state, facts.reports, name)) {
-      if (!live.uses.empty() || all.contains(live.key())) locate(all[live.key()], facts, &live);
+      if (!live.uses.empty() || all.contains(live.key()) ||
+          users.contains({name, live.agent.value()}))
+        locate(all[live.key()], facts, &live);
       if (takes_backups(live.policy.settings) && !registry::is_fenced(facts.state.tables(), name))
         scheduled.insert(live.key());
     }
   }
   add_silent_homes(facts, all);
   add_silent_groups(facts, all);
+  add_silent_needed(facts, needed, all);
   std::vector<ListedVolume> rows;
   rows.reserve(all.size());
   const RestoreRooms rooms = restore_rooms_of(facts);
   for (const auto& [key, history] : all) {
     VolumeProtection& row = rows.emplace_back(listed(facts, history)).row;
     row.is_scheduled = scheduled.contains(key);
+    row.needed_by = users[{row.name, row.agent}];
     row.lacks_restore_room = lacks_restore_room(facts, history, rooms);
   }
   return rows;

@@ -240,7 +240,8 @@ class RecoveryPlanner {
     if (!set_.external.empty() && !plan_.from.empty() && !facts_.is_gone(AgentId(plan_.from))) {
       return reasons::volume_in_use
           .of("the external volume " + set_.external.front() +
-              " may still be attached; switch its machine off, and run `cluster agents gone " +
+              " may still be attached; switch its machine off, and run `cluster agents gone "
+              "--allow-empty " +
               plan_.from + "` first")
           .with("volume", set_.external.front())
           .with("agent", plan_.from)

@@ -246,7 +246,7 @@ class RestoreTurn {
   static Error awaited_target(const std::string& agent, const std::string& problem) {
     return reasons::restore_target_lost
         .of("the restore is decided, but agent " + agent + " " + problem +
-            "; bring it back, or give it up with `cluster agents gone " + agent + "`")
+            "; bring it back, or give it up with `cluster agents gone --allow-empty " + agent + "`")
         .with("agent", agent)
         .as(Errc::failed);
   }

@@ -12,6 +12,7 @@
 #include "base/task/framework_volumes.hpp"
 #include "base/task/spec_rules.hpp"
 #include "master/core.hpp"
+#include "master/needed_volumes.hpp"
 #include "master/operator/features/feature_use.hpp"
 #include "master/operator/requests/maintenance_requests.hpp"
 #include "master/operator/requests/request_kinds.hpp"
@@ -24,9 +25,14 @@ namespace {
 using Change = wire::ChangeAgentRequest;
 using ServiceState = AgentRecord::Service;
 
+bool is_removal(const Change& change) {
+  return std::holds_alternative<Change::Gone>(change.to) ||
+         std::holds_alternative<Change::GoneWithVolumes>(change.to);
+}
+
 // Returns true if the agent already is what the change would make of it.
 bool is_done(const AgentRecord* agent, const Change& change) {
-  if (std::holds_alternative<Change::Gone>(change.to)) {
+  if (is_removal(change)) {
     return !agent || agent->state == AgentRecord::State::gone;
   }
   if (!agent || std::holds_alternative<AgentLabelChange>(change.to)) return false;
@@ -42,7 +48,7 @@ bool is_done(const AgentRecord* agent, const Change& change) {
 }
 
 ClusterCommand command_of(const Change& change, WallTime at) {
-  if (std::holds_alternative<Change::Gone>(change.to)) {
+  if (is_removal(change)) {
     return DeclareGone{.agent = change.agent, .reason = "by an operator", .at = at};
   }
   if (const auto* window = std::get_if<Change::Window>(&change.to)) {
@@ -58,7 +64,9 @@ ClusterCommand command_of(const Change& change, WallTime at) {
 
 std::string text_of(const Change& change) {
   const std::string agent = "agent " + change.agent.value();
-  if (std::holds_alternative<Change::Gone>(change.to)) return "declare " + agent + " gone";
+  if (std::holds_alternative<Change::GoneWithVolumes>(change.to))
+    return "declare " + agent + " gone, and give up its volumes";
+  if (is_removal(change)) return "declare " + agent + " gone";
   if (const auto* window = std::get_if<Change::Window>(&change.to)) {
     return (*window ? "schedule maintenance of " : "cancel maintenance of ") + agent;
   }
@@ -104,8 +112,34 @@ bool can_move_instances(const Call& call) {
 
 // Otherwise replacements would start while the tasks of a machine that is cut off still write.
 bool removes_unfenced_agent(const Call& call, const Change& change) {
-  return std::holds_alternative<Change::Gone>(change.to) && !call.core.is_connected(change.agent) &&
+  return is_removal(change) && !call.core.is_connected(change.agent) &&
          call.core.fence_of(change.agent, call.at.now).state == AgentFence::State::pending;
+}
+
+// If this returns false, it has failed the request.
+bool can_remove_agent(const Call& call, const AgentRecord& agent, const Change& change) {
+  const std::string& id = agent.id.value();
+  const bool is_connected = call.core.is_connected(agent.id);
+  const std::string evacuation = "`cluster agents drain --wait --move-volumes " + id + "`";
+  if (is_connected && agent.service != ServiceState::drained) {
+    call.fail(Errc::failed,
+              "agent " + id + " is connected; empty it first with " + evacuation +
+                  ", or switch a broken machine off and use `cluster replace-machine " + id + "`");
+    return false;
+  }
+  if (std::holds_alternative<Change::GoneWithVolumes>(change.to)) return true;
+  const std::string loss =
+      master::loss_of_removal(call.state, call.core.volume_reports(), agent.id);
+  if (loss.empty()) return true;
+  const std::string remedy = is_connected ? evacuation + " moves its volumes"
+                                          : "if it is lost, `cluster replace-machine " + id +
+                                                "` restores its volumes elsewhere";
+  call.fail(reasons::volume_in_use
+                .of("agent " + id + " is still needed: " + loss + "; " + remedy +
+                    ", and --allow-empty gives them up")
+                .with("agent", id)
+                .as(Errc::failed));
+  return false;
 }
 
 void change_agent(const Call& call, const Change& change) {
@@ -118,6 +152,7 @@ void change_agent(const Call& call, const Change& change) {
   if (is_drain(change) && !can_move_instances(call)) return;
   if (handle_for_machine(call, *agent, change)) return;
   if (is_done(agent, change)) return call.reply(wire::Done{});
+  if (is_removal(change) && !can_remove_agent(call, *agent, change)) return;
   if (removes_unfenced_agent(call, change)) {
     const std::string& id = change.agent.value();
     return call.fail(

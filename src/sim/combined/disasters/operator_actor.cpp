@@ -127,7 +127,7 @@ class OperatorActor final : public Actor {
       case reactivate_agent:
         return send(wire::ChangeAgentRequest{agent, AgentRecord::Service::active});
       case remove_agent:
-        return send(wire::ChangeAgentRequest{agent, wire::ChangeAgentRequest::Gone()});
+        return send(wire::ChangeAgentRequest{agent, wire::ChangeAgentRequest::GoneWithVolumes()});
       case replace_machine: return replace();
       case recover_volume: return recover();
       case cancel_restore: return cancel();

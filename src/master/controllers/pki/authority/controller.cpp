@@ -5,6 +5,7 @@
 
 #include "api/model/format.hpp"
 #include "base/check.hpp"
+#include "master/needed_volumes.hpp"
 #include "master/state/revoked_users.hpp"
 
 namespace cluster::pki {
@@ -140,6 +141,8 @@ struct Round {
         const AgentRecord* agent = state.find(AgentId(name));
         if (agent == nullptr || agent->state == AgentRecord::State::gone) continue;
         if (has_valid_identity(name)) continue;  // An imported certificate can claim any agent.
+        // It is locked out anyway, and only an operator gives its data up.
+        if (!master::loss_of_removal(state, {}, agent->id).empty()) continue;
         return by_masters("declare agent " + name + " gone", input.now,
                           DeclareGone{agent->id, "its certificate was revoked", input.now});
       }
