@@ -171,6 +171,14 @@ class ImagePinsTest(ClusterTest):
 
         self.assertEqual(self.digests("paused"), [one])
 
+    def test_a_new_service_does_not_start_on_a_cached_tag_unasked(self) -> None:
+        self.registry.push("one")
+        self.cluster("run", "--image", self.registry.image, "--", "/bin/sleep", "0", check=True)
+        self.registry.push("two")
+        self.registry.answers.clear()
+
+        self.assertIn("the cached image may be outdated", self.deploy("cached", "--wait", code=1))
+
     def test_a_batch_keeps_its_first_image_on_all_agents_and_in_retries(self) -> None:
         def only_on(agent: str, other: str) -> None:
             self.cluster("agents", "reactivate", agent, check=True)

@@ -19,6 +19,8 @@ Result<VersionImages> images_to_deploy(const ClusterState& state,
   for (const std::string& name : unpinned_images(request.job.stages.front().settings, {})) {
     const auto given = request.images.find(name);
     if (given != request.images.end() && !given->second.empty()) {
+      if (given->second == digest_unchecked)
+        return Error{Errc::failed, images.problem + "; try again, or use --force to accept that"};
       if (!is_digest(given->second) && given->second != digest_varies) {
         return Error{Errc::invalid_argument,
                      "the digest of the image " + name + " must be \"sha256:\" and 64 digits"};
@@ -41,6 +43,9 @@ Result<std::string> agreed_digest(const std::vector<Result<std::string>>& answer
     agreed = *answer;
   }
   if (!agreed.empty()) return agreed;
+  for (const Result<std::string>& answer : answers) {
+    if (!answer && answer.error().code == Errc::conflict) return answer.error();
+  }
   if (!answers.empty() && !answers.front()) return answers.front().error();
   return Error{Errc::unreachable, "no connected agent can look it up"};
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "api/model/image_pins.hpp"
@@ -9,6 +10,10 @@
 #include "master/state/cluster_state.hpp"
 
 namespace cluster::services {
+
+// Replaces the digest of a tag that could not be looked up, and for which an agent would use its
+// cached image. Such an agent responds with `conflict`.
+inline constexpr std::string_view digest_unchecked = "unchecked";
 
 struct VersionImages {
   ImagePins pins{};

@@ -165,7 +165,12 @@ Result<std::string> ImageCache::resolve(const std::string& text, const std::stop
     return inspect_digest(skopeo_options(*name, *login), *name, stop);
   });
   if (digest) watch_.note(name->host, "");
-  return digest;
+  if (digest || digest.error().code != Errc::unreachable) return digest;
+  const ImageRecords records = records_for(text, secret);
+  const auto known = records.find_name(*name);
+  if (!known || !records.is_complete(known->digest)) return digest;
+  // The code tells the leader that tasks would use the cache: see `digest_unchecked`.
+  return Error{Errc::conflict, digest.error().context + "; the cached image may be outdated"};
 }
 
 Result<Image> ImageCache::get_named(const std::string& text, const PrepareCall& call,

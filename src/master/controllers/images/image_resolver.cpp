@@ -46,7 +46,10 @@ void add_found(const VersionImages& found, wire::AdminBody& body) {
     return;
   }
   wire::DeployRequest& deploy = *deployment_in(body);
-  deploy.images.insert(found.pins.begin(), found.pins.end());
+  const bool accepts_unchecked = deploy.is_forced || body.is<wire::PlanRequest>();
+  for (const auto& pin : found.pins) {
+    if (pin.second != digest_unchecked || !accepts_unchecked) deploy.images.insert(pin);
+  }
   deploy.images = kept_images(deploy.job.stages.front().settings, deploy.images);
   deploy.image_problem = found.problem;
   deploy.is_image_missing = found.is_missing;
@@ -193,6 +196,7 @@ void ImageResolver::ask(const std::vector<std::string>& images, const std::strin
     for (const auto& [image, answers] : lookup->answers) {
       const auto digest = agreed_digest(answers);
       if (!digest) {
+        if (digest.error().code == Errc::conflict) found.pins[image] = digest_unchecked;
         if (found.is_missing) continue;
         found.problem = "cannot look up the image " + image + ": " + digest.error().context;
         found.is_missing = is_image_missing(image, answers, asks_all);
