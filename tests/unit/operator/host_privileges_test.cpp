@@ -160,6 +160,17 @@ TEST_CASE("what stays inside an image needs no right", "[operator][host]") {
   CHECK(registry::needs_of(settings, {}).empty());
 }
 
+TEST_CASE("confinement opens a port of the machine only if the job names one", "[operator][host]") {
+  JobSpec job{.stages = {{.name = "closed"}, {.name = "open"}}};
+  job.stages[0].settings.network.ports = {{.name = "http"}};
+  job.stages[1].settings.network.ports = {{.name = "http", .host_port = 31080}};
+
+  confine_job(job);
+
+  CHECK(job.stages[0].settings.network.mode == NetworkMode::cluster);
+  CHECK(job.stages[1].settings.network.mode == NetworkMode::bridge);
+}
+
 TEST_CASE("confinement replaces only the default network, and keeps ports", "[operator][host]") {
   JobSpec job{.stages = {{.name = "plain"},
                          {.name = "server", .resources = *Resources::parse("ports:[31000-31001]")},
