@@ -53,7 +53,7 @@ class RecoveryTest(TwoClusters):
         ok("eu", "exec", "shop~db", "--", "sh", "-c", "head -c 30M /dev/urandom >data/big; chmod u+s data/big")
         checksum = ok("eu", "exec", "shop~db", "--", "cksum", "data/big")
         migrate = ("eu", "migrate", "shop", "--to", "us")
-        self.assertIn("without its setuid and setgid bits (/big)", ok(*migrate, "--until", "copy"))
+        ok(*migrate, "--until", "copy")
         self.refused("no complete copy", "us", "migrate", "shop", "--take-over")
         ok(*migrate, "--until", "sync")
         self.refused("is migrating", "eu", "volumes", "restore", "--force", "shop~db", backup)
@@ -73,6 +73,7 @@ class RecoveryTest(TwoClusters):
 
         self.expect_starts("us", "shop", 2)
         self.assertEqual(ok("us", "exec", "shop~db", "--", "cksum", "data/big"), checksum)
+        ok("us", "exec", "shop~db", "--", "test", "-u", "data/big")
         ok(*migrate)
         self.assertNotIn("migration of project shop", doctor("eu") + doctor("us"))
         self.assertEqual([one["name"] for one in rows("eu", "volumes", "--project", "shop") if one["stale"]],

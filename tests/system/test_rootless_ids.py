@@ -10,7 +10,7 @@ import tarfile
 import unittest
 from pathlib import Path
 
-from harness import HAS_ADAPTERS, ClusterTest, until
+from harness import HAS_ADAPTERS, Cluster, ClusterTest, until
 from namespaces import command, run_in_namespaces
 from ordinary_user import OrdinaryUser, UserCluster
 
@@ -20,7 +20,8 @@ SERVICE = 'kind = "service"\ndeployment.healthy_for = "50ms"\n'
 # Like the entrypoint of PostgreSQL's image.
 ENTRYPOINT = "chown app:app /data; chmod 700 /data; exec su app -c 'exec sleep 600'"
 FILL = r"""cd /data; umask 77; mkdir d; echo rows >d/rows; head -c 300000 /dev/urandom >"$(printf 'd/"\n\303')"
-ln -s rows d/link; chown -hR app:extra d; touch root group user; chown :7 group; chown 7 user"""
+ln -s rows d/link; chown -hR app:extra d; touch root group user; chown :7 group; chown 7 user
+chmod 6750 root user"""
 LIST = "cd /data; stat -c '%n %u:%g %a %F' . * d/* | cat -v; cat d/rows"
 MAKE_LOGS = "for d in /src/a/b /data/a/b; do mkdir -p $d; touch $d/log; chown app:app $d/log; done"
 APPEND_LOGS = "echo more | tee -a /src/a/b/log /data/a/b/log"
@@ -279,6 +280,25 @@ class SubordinateIdsTest(RootlessTest):
         self.assertEqual(self.inside("shop~db", LIST, cluster=other), files)
         other("down", "--yes", check=True)
         self.assertFalse(os.path.exists(other.directory))
+
+    def test_volumes_keep_their_owners_and_modes_on_a_root_agent(self) -> None:
+        other = Cluster("--masters", "1", "--agents", "1")
+        self.addCleanup(other.remove)
+        self.ok("projects", "create", "blog")
+        volume = 'ordered = true\nvolumes = ["data:/data"]\n'
+        simple = "cd /data; umask 77; chmod 700 .; mkdir d; echo rows >d/rows; chmod u+s d/rows"
+        files = {}
+        for name, settings, script in (("db", "", f"chown app:app /data; {FILL}"), ("root", "", simple),
+                                       ("app", 'user = "app"\n', simple)):
+            self.deploy(name, volume + settings, "--project", "blog")
+            files[name] = self.inside(f"blog~{name}", f"{script}; {LIST}")
+        self.ok("volumes", "backup", "--snapshot", "blog~app.0.data", "app.tar.zst")
+
+        self.ok("migrate", "blog", "--to", other.directory, user=0)
+
+        self.assertEqual({name: self.inside(f"blog~{name}", LIST, cluster=other) for name in files}, files)
+        other("volumes", "restore", "--force", "blog~app.0.data", str(self.home / "app.tar.zst"), check=True)
+        self.assertEqual(self.inside("blog~app", LIST, cluster=other), files["app"])
 
 
 class SingleIdTest(RootlessTest):

@@ -29,7 +29,10 @@ bool run_tar(const std::vector<std::string>& options, rlim_t memory_max = RLIM_I
 int write_archive(const std::string& volume) {
   enter_portable_ids();
   if (::access(volume.c_str(), F_OK) != 0) return copy_failed("read the volume");
-  return run_tar({"--create", "--sparse", "--directory=" + volume, "."}) ? 0 : 1;
+  std::vector<std::string> options{"--create", "--sparse", "--directory=" + volume};
+  if (!add_tar_owner_options(volume, options)) return copy_failed("map the owners of the files");
+  options.emplace_back(".");
+  return run_tar(options) ? 0 : 1;
 }
 
 int unpack_archive(const std::string& fresh) {

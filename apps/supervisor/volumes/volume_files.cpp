@@ -21,9 +21,7 @@ constexpr int open_directories_max = 64;
 
 int make_entry_harmless(const char* path, const struct stat* info, int type, FTW* /*place*/) {
   if (type == FTW_NS) return 0;  // Nothing is known of it, which does not happen to root.
-  if (S_ISBLK(info->st_mode) || S_ISCHR(info->st_mode)) return ::unlink(path);
-  const bool has_rights = S_ISREG(info->st_mode) && (info->st_mode & (S_ISUID | S_ISGID)) != 0;
-  return has_rights ? ::chmod(path, info->st_mode & 0777u) : 0;
+  return S_ISBLK(info->st_mode) || S_ISCHR(info->st_mode) ? ::unlink(path) : 0;
 }
 
 int remove_entry(const char* path, const struct stat* /*info*/, int /*type*/, FTW* /*place*/) {

@@ -14,7 +14,7 @@ int become_program(std::vector<std::string> arguments, rlim_t memory_max = RLIM_
 // Runs it to its end, and returns its exit code.
 int run_program(std::vector<std::string> arguments, rlim_t memory_max = RLIM_INFINITY);
 
-// Removes devices, and the setuid and setgid bits of programs: they must not come from outside.
+// Removes devices: they must not come from outside.
 bool make_harmless(const std::string& directory);
 
 bool sync_files(const std::string& directory);  // Syncs its whole file system.

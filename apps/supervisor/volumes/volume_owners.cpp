@@ -5,7 +5,9 @@
 #include <linux/openat2.h>
 #include <linux/securebits.h>
 #include <sched.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -18,6 +20,7 @@
 #include "agentlib/container/subordinate_ids.hpp"
 #include "agentlib/volumes/tar_listing.hpp"
 #include "base/files/owned_file.hpp"
+#include "base/files/whole_file.hpp"
 #include "volumes/volume_files.hpp"
 
 using namespace cluster::agentlib;
@@ -50,7 +53,14 @@ bool set_listed_owner(int root, const ListedFile& listed) {
   how.resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS;
   const OwnedFile file(
       static_cast<int>(::syscall(SYS_openat2, root, listed.path.c_str(), &how, sizeof how)));
-  return file && ::fchownat(file.get(), "", user, group, AT_EMPTY_PATH) == 0;
+  struct stat info {};
+  if (!file || ::fstat(file.get(), &info) != 0 ||
+      ::fchownat(file.get(), "", user, group, AT_EMPTY_PATH) != 0)
+    return false;
+  // A new owner clears these bits.
+  if (!S_ISREG(info.st_mode) || (info.st_mode & (S_ISUID | S_ISGID)) == 0) return true;
+  const std::string path = "/proc/self/fd/" + std::to_string(file.get());
+  return ::chmod(path.c_str(), info.st_mode & ALLPERMS) == 0;
 }
 
 }  // namespace
@@ -74,6 +84,20 @@ std::vector<std::string> rsync_owner_options() {
   };
   return {"--super", "--usermap=" + others(subordinate_ids().users),
           "--groupmap=" + others(subordinate_ids().groups)};
+}
+
+bool add_tar_owner_options(const std::string& volume, std::vector<std::string>& options) {
+  if (::geteuid() == 0) return true;
+  struct stat info {};
+  if (::stat(volume.c_str(), &info) != 0) return false;
+  const auto add = [&](const char* option, std::uint32_t own) {
+    const int map = ::memfd_create("owners", 0);  // tar inherits it.
+    options.push_back(option + std::to_string(map));
+    return map >= 0 && write_all(map, "+" + std::to_string(own) + " :" +
+                                          std::to_string(portable_own_id(info.st_uid)) + "\n") == 0;
+  };
+  return add("--owner-map=/proc/self/fd/", ::geteuid()) &&
+         add("--group-map=/proc/self/fd/", ::getegid());
 }
 
 bool set_listed_owners(const std::string& directory, const std::string& index) {

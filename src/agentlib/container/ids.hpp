@@ -15,6 +15,14 @@ namespace cluster::agentlib {
 // systemd reserves this range for containers, so no account has these ids.
 inline constexpr IdRange root_image_ids{.inside = 0, .outside = 0x3b9a0000, .count = 131072};
 
+// The user of a rootless agent stands for the task's user if it owns the volume, and else for the
+// image's root. Copies that leave the machine say so: see `portable_own_id`. A root agent gives the
+// files with this id to the next task, and a rootless one takes both ids as its own.
+inline constexpr std::uint32_t id_of_next_user = root_image_ids.outside + root_image_ids.count;
+inline std::uint32_t portable_own_id(std::uint32_t owner_of_volume) {
+  return owner_of_volume == ::geteuid() ? id_of_next_user : root_image_ids.outside;
+}
+
 // Returns which ids of this machine the ids in an image stand for: an image's root is no root
 // outside. Files of image layers must belong to these ids: see `outside_id`.
 //

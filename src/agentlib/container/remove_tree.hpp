@@ -16,5 +16,7 @@ int give_tree(const std::string& path, unsigned user, unsigned group);
 // Does so only for the files of root, and only if `path` is one. It changes `path` last, so the
 // next call completes an interrupted one.
 int give_files_of_root(const std::string& path, unsigned user, unsigned group);
+// The same for the owner and the group `id_of_next_user`. Modes stay as they are.
+int give_files_of_next_user(const std::string& path, unsigned user, unsigned group);
 
 }  // namespace cluster::agentlib

@@ -371,7 +371,9 @@ Result<void> TaskFiles::prepare_program(const Program& program, const Images& im
                                      .modules = options_.modules});
   if (!added || !order.container) return added;
   for (const std::string& path : program.view.hidden) order.container->masked.push_back(path);
-  auto given = give_volumes(*volumes, *order.container);
+  auto given =
+      adopt_rootless_volumes(*volumes, *order.container, settings, root ? &*root : nullptr);
+  if (given) given = give_volumes(*volumes, *order.container);
   const bool follows_links = !root && !options_.volumes.has_mounts && !volumes->managed.empty();
   if (!given || !follows_links || order.container->user == ::geteuid()) return given;
   return admit_volume_users(options_.volumes.directory, &order);

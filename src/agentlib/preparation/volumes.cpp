@@ -11,6 +11,7 @@
 
 #include "agentlib/container/ids.hpp"
 #include "agentlib/container/remove_tree.hpp"
+#include "agentlib/container/users.hpp"
 #include "agentlib/files/copy_layers.hpp"
 #include "agentlib/files/file_access.hpp"
 #include "agentlib/files/host_file.hpp"
@@ -458,6 +459,28 @@ std::string tmpfs_options(const VolumeMount& volume, const TaskSpec& task) {
   if (!volume.owner.empty()) options += ",uid=" + volume.owner.substr(0, colon);
   if (colon != std::string::npos) options += ",gid=" + volume.owner.substr(colon + 1);
   return options;
+}
+
+Result<void> adopt_rootless_volumes(const PreparedVolumes& volumes, const ContainerPlan& plan,
+                                    const TaskSettings& settings, const Image* image) {
+  for (const std::string& path : volumes.managed) {
+    struct stat info {};
+    if (::lstat(path.c_str(), &info) != 0 || info.st_uid != id_of_next_user) continue;
+    TaskUser user;
+    if (plan.sets_user) user = {.user = plan.user, .group = plan.group};
+    // A container that shares files has seen the agent's user as their owner.
+    if (image != nullptr && !settings.file_owner.empty() && user.user == 0) {
+      if (const auto owner = find_user(settings.file_owner, read_accounts(image->layers)))
+        user = *owner;
+    }
+    const int code = image == nullptr
+                         ? give_files_of_next_user(path, outside_id(plan.users, user.user),
+                                                   outside_id(plan.groups, user.group))
+                         : give_files_of_next_user(path, outside_id(image_ids(), user.user),
+                                                   outside_id(image_ids(), user.group));
+    if (code != 0) return system_error("give the volume " + path + " to the task's user", code);
+  }
+  return {};
 }
 
 Result<void> give_volumes(const PreparedVolumes& volumes, const ContainerPlan& plan) {

@@ -65,6 +65,10 @@ Result<void> prepare_secret_files(LaunchOrder& order, const TaskSettings& settin
 // Returns the mount options of a volume in memory. Those for its owner come last.
 std::string tmpfs_options(const VolumeMount& volume, const TaskSpec& task);
 
+// Completes the owners in volumes that have come from a rootless agent: see `id_of_next_user`.
+Result<void> adopt_rootless_volumes(const PreparedVolumes& volumes, const ContainerPlan& plan,
+                                    const TaskSettings& settings, const Image* image);
+
 // Gives new volumes to the user as which the task runs. A confined task without an image also gets
 // the files that its predecessors have written as root.
 Result<void> give_volumes(const PreparedVolumes& volumes, const ContainerPlan& plan);

@@ -19,7 +19,6 @@
 #include "api/wire/resource_messages.hpp"
 #include "api/wire/service_messages.hpp"
 #include "base/reasons/statement.hpp"
-#include "base/task/task_needs.hpp"
 #include "client/images/build.hpp"
 #include "client/lookups/feature_objects.hpp"
 #include "client/migration/api_records.hpp"
@@ -38,13 +37,6 @@ Result<backups::Part> volume_on_agent(const Call& call, const std::string& name,
   const auto found = find_target_agent(call, agent);
   if (!found) return found.error();
   return part_of(VolumePlace{.row = {.name = name}, .agent = *found});
-}
-
-bool has_root_agent(const Call& call) {
-  const auto agents = call.ask<wire::AgentRows>(wire::GetAgents()).get();
-  return agents && std::ranges::any_of(agents->rows, [](const wire::AgentRow& row) {
-           return unmet_need({"user"}, row.features).empty();
-         });
 }
 
 }  // namespace
@@ -124,11 +116,6 @@ std::vector<MigrationEvent> ClusterSite::describe_volumes(
              "volume {}: {} stays behind, as a snapshot, an old copy or an external volume",
              copy.first, size),
          .is_warning = true});
-  }
-  if (!volumes.empty() && !has_root_agent(own_) && has_root_agent(other_)) {
-    lines.push_back({.text = "only the target's agents run as root, and files keep their numeric "
-                             "owner; tasks with an image or another user may be unable to use them",
-                     .is_warning = true});
   }
   return lines;
 }

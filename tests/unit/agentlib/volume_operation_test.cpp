@@ -78,7 +78,7 @@ TEST_CASE_METHOD(MirrorWorld, "a snapshot follows changes of types, links and ho
   CHECK((read_file(to + "/hole") == std::string(4 << 20, '\0')));
   CHECK(copied("/hole").st_blocks < 100);
   CHECK(copied("/zeros").st_blocks >= 2048);
-  CHECK((copied("/b").st_mode & 07777) == 0550);
+  CHECK((copied("/b").st_mode & 07777) == 04550);
   CHECK((::getxattr((to + "/b").c_str(), "user.unit", nullptr, 0) == 2) == has_attributes);
 }
 

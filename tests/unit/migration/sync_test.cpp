@@ -170,18 +170,20 @@ TEST_CASE("a sender names what it leaves out", "[migration][sync]") {
   CHECK(folders.sender->losses() == "");
   const std::string path = folders.base + "/from/tool";
   REQUIRE(::chmod(path.c_str(), 04700) == 0);
-  std::string expected = "setuid and setgid bits (/tool)";
+  std::string expected;
   // Only root sets these two.
   const std::uint32_t no_capabilities[5] = {0x02000000};
   if (::setxattr(path.c_str(), "security.capability", no_capabilities, sizeof no_capabilities, 0) ==
       0)
-    expected = "file capabilities (/tool), " + expected;
+    expected = "file capabilities (/tool)";
   if (::setxattr(path.c_str(), "trusted.note", "x", 1, 0) == 0)
-    expected += ", trusted.* attributes (/tool)";
+    expected += (expected.empty() ? "" : ", ") + std::string("trusted.* attributes (/tool)");
 
   folders.pass(true);
 
   CHECK(folders.sender->losses() == expected);
+  CHECK(std::filesystem::status(folders.base + "/to/tool").permissions() ==
+        std::filesystem::perms(04700));
 }
 
 TEST_CASE("a receiver refuses paths that leave its directory", "[migration][sync]") {

@@ -63,6 +63,7 @@ Result<void> VolumeProcedure::send_changes(const std::string& path, const std::s
   const bool is_backup = request_.kind == wire::VolumeOperationKind::send_backup;
   SyncWriter out([this](Bytes message) { return channel_.send(std::move(message)); });
   SyncSender sender(path, out, [this] { return channel_.check(); });
+  sender.use_portable_owners();
   Result<void> ready = channel_.send(Bytes(checksum), disk_use(path + "/."));
   if (ready)
     ready = take_messages(channel_, [&](ByteView message) { return sender.learn(message); });

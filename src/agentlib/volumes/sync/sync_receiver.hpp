@@ -1,5 +1,5 @@
 // Applies the passes of a `SyncSender` to a directory that nobody else uses. No stream can reach a
-// file outside of it, or create a device or a setuid program. All methods block.
+// file outside of it, or create a device. All methods block.
 #pragma once
 
 #include <cstdint>

@@ -10,6 +10,7 @@
 #include <ratio>
 #include <thread>
 
+#include "agentlib/container/ids.hpp"
 #include "agentlib/volumes/file_stamps.hpp"
 #include "base/files/owned_file.hpp"
 #include "base/files/worker.hpp"
@@ -65,6 +66,7 @@ Result<void> SyncSender::pass(bool is_last) {
   const OwnedFile root(::open(source_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!root || (!is_last && ::syncfs(root.get()) != 0))
     return system_error("read " + source_, errno);
+  choose_own_id(root.get());
   // The volume itself may be a link.
   Result<void> done = walk_tree(source_ + "/", {std::bind_front(&SyncSender::send_entry, this),
                                                 std::bind_front(&SyncSender::on_unreadable, this)});
@@ -93,6 +95,20 @@ std::string SyncSender::losses() const {
   return text;
 }
 
+void SyncSender::choose_own_id(int root) {
+  struct stat info {};
+  if (!has_portable_owners_ || ::geteuid() == 0 || ::fstat(root, &info) != 0) return;
+  const std::uint32_t id = portable_own_id(info.st_uid);
+  if (std::exchange(own_id_, id) == id) return;
+  for (auto& [path, entry] : entries_) entry.version = 0;  // Their owners are sent again.
+}
+
+std::string SyncSender::metadata_of(struct stat info, const FileAttributes& attributes) const {
+  if (own_id_ != 0 && info.st_uid == ::geteuid()) info.st_uid = own_id_;
+  if (own_id_ != 0 && info.st_gid == ::getegid()) info.st_gid = own_id_;
+  return encode_metadata(info, attributes);
+}
+
 Result<void> SyncSender::send_entry(WalkedEntry& found) {
   if (auto wanted = check_(); !wanted) return wanted;
   const struct stat& info = found.info;
@@ -104,7 +120,7 @@ Result<void> SyncSender::send_entry(WalkedEntry& found) {
   }
   if (S_ISDIR(info.st_mode) || S_ISREG(info.st_mode)) {
     if (!found.open()) return on_unreadable(found.path);
-    for (const std::string& kind : uncopied_properties(found.file.get(), info))
+    for (const std::string& kind : uncopied_properties(found.file.get()))
       losses_.try_emplace(kind, found.path);
   }
   if (S_ISCHR(info.st_mode) || S_ISBLK(info.st_mode)) losses_.try_emplace("devices", found.path);
@@ -123,14 +139,13 @@ Result<void> SyncSender::send_directory(const WalkedEntry& found) {
     done = replace({.kind = SyncKind::directory, .path = path});
   entries_[path] = {.kind = SyncKind::directory,
                     .pass = pass_,
-                    .metadata = encode_metadata(found.info, portable_attributes(found.file.get())),
+                    .metadata = metadata_of(found.info, portable_attributes(found.file.get())),
                     .accessed = access_time_of(found.info)};
   if (!done || is_last_ || path.empty()) return done;
   // An unfinished copy may be all that is left of a volume, so it gets the owners now.
   struct stat writable = found.info;
   writable.st_mode |= S_IRWXU;
-  return out_.add(
-      {.kind = SyncKind::metadata, .path = path, .data = encode_metadata(writable, {})});
+  return out_.add({.kind = SyncKind::metadata, .path = path, .data = metadata_of(writable, {})});
 }
 
 Result<void> SyncSender::send_special(const WalkedEntry& found) {
@@ -162,7 +177,7 @@ Result<void> SyncSender::send_special(const WalkedEntry& found) {
   return out_.add({.kind = SyncKind::metadata,
                    .path = found.path,
                    .number = access_time_of(info),
-                   .data = encode_metadata(info, attributes)});
+                   .data = metadata_of(info, attributes)});
 }
 
 const std::string* SyncSender::find_first_name(const struct stat& info) const {
@@ -202,7 +217,7 @@ Result<void> SyncSender::send_file(int file, const struct stat& info, const std:
   return out_.add({.kind = SyncKind::metadata,
                    .path = path,
                    .number = access_time_of(info),
-                   .data = encode_metadata(info, portable_attributes(file))});
+                   .data = metadata_of(info, portable_attributes(file))});
 }
 
 // Databases recycle their logs by renaming them. A wrong guess costs only time, because the blocks

@@ -21,6 +21,8 @@ class SyncSender {
   // `check` is called often, and an error ends the pass. `out` must outlive this object.
   SyncSender(std::string source, SyncSink& out, std::function<Result<void>()> check);
 
+  void use_portable_owners() { has_portable_owners_ = true; }  // For a receiver on another agent.
+
   Result<void> learn(ByteView message);  // Call it for each message of the receiver's list.
   // The source must not change during the last pass. After a failure, this object is useless.
   Result<void> pass(bool is_last);
@@ -53,6 +55,8 @@ class SyncSender {
     Result<void> result{};
   };
 
+  void choose_own_id(int root);
+  std::string metadata_of(struct stat info, const FileAttributes&) const;
   Result<void> send_entry(WalkedEntry&);
   Result<void> send_directory(const WalkedEntry&);
   Result<void> send_special(const WalkedEntry&);
@@ -77,6 +81,8 @@ class SyncSender {
   std::string key_;
   std::size_t block_size_ = 0;
   bool sends_specials_ = false;
+  bool has_portable_owners_ = false;
+  std::uint32_t own_id_ = 0;  // It replaces the ids of a rootless agent; 0: they stay.
   std::map<std::string, Entry> entries_;
   std::map<Inode, std::string> paths_;         // The latest path of each file.
   std::vector<std::string> buffers_;           // Each thread has one.

@@ -43,10 +43,8 @@ bool set_portable_attributes(const std::string& path, const FileAttributes& want
   });
 }
 
-std::vector<std::string> uncopied_properties(int file, const struct stat& info) {
+std::vector<std::string> uncopied_properties(int file) {
   std::vector<std::string> lost;
-  if (S_ISREG(info.st_mode) && (info.st_mode & (S_ISUID | S_ISGID)) != 0)
-    lost.emplace_back("setuid and setgid bits");
   if (::flistxattr(file, nullptr, 0) <= 0) return lost;
   std::string names(XATTR_LIST_MAX, '\0');
   const ssize_t end = ::flistxattr(file, names.data(), names.size());
@@ -61,8 +59,7 @@ std::vector<std::string> uncopied_properties(int file, const struct stat& info) 
 
 bool mirror_metadata(const struct stat& info, const std::string& to) {
   if (!mirror_owner(info, to)) return false;
-  const mode_t mode = info.st_mode & (S_ISDIR(info.st_mode) ? 07777U : 01777U);
-  if (!S_ISLNK(info.st_mode) && ::chmod(to.c_str(), mode) != 0) return false;
+  if (!S_ISLNK(info.st_mode) && ::chmod(to.c_str(), info.st_mode & ALLPERMS) != 0) return false;
   const timespec times[] = {info.st_atim, info.st_mtim};
   return ::utimensat(AT_FDCWD, to.c_str(), times, AT_SYMLINK_NOFOLLOW) == 0;
 }

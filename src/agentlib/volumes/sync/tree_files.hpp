@@ -14,9 +14,10 @@ namespace cluster::agentlib {
 
 bool set_portable_attributes(const std::string& path, const FileAttributes& wanted);
 // Names what a copy of this open file lacks: "file capabilities".
-std::vector<std::string> uncopied_properties(int file, const struct stat& info);
+std::vector<std::string> uncopied_properties(int file);
 
-// Sets owner, mode and times, but no setuid or setgid bit of a program.
+// Sets owner, mode and times. Set-id bits give nobody rights: other accounts cannot reach volumes,
+// and tasks mount them with `nosuid`.
 bool mirror_metadata(const struct stat& info, const std::string& to);
 bool remove_mirrored(const std::string& path);
 
