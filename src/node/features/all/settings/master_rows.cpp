@@ -94,8 +94,8 @@ void add_master_rows(SettingTable& table, SettingValues& values) {
            "How long an agent may be silent before its tasks are rescheduled")
       .at_least(std::chrono::milliseconds(200));
   table.add("agent-gone-after", &values.node.agent_gone_after,
-            "How long an agent may be unreachable before it is declared gone; 0s: only an "
-            "operator does that");
+            "How long an agent without needed volumes may be unreachable before it is declared "
+            "gone; 0s: only an operator does that");
   table.add("partition-timeout", &values.node.partition_timeout,
             "How long no tasks are replaced when most agents fall silent together; 0s: "
             "eight agent timeouts");
