@@ -10,6 +10,7 @@
 #include "cluster/project_names.hpp"
 #include "master/jobs/colocations.hpp"
 #include "master/jobs/evacuations.hpp"
+#include "master/state/backup_holders.hpp"
 #include "master/state/document_index.hpp"
 #include "master/state/task_volumes.hpp"
 #include "master/volume_generations.hpp"
@@ -189,7 +190,7 @@ std::vector<SoughtVolume> sought_volumes(const ClusterState& state, const JobSpe
       if (instance == 0 && takes_over(state, job, mount.source)) all.push_back({mount.source});
     } else if (!is_per_agent) {
       all.push_back({.name = mount.source,
-                     .is_placed = own.empty() && is_on_agent_disk(mount),
+                     .is_placed = own.empty() && is_on_agent_disk(mount) && !mount.must_exist,
                      .is_lone = is_lone(mount)});
     } else if (mount.read_only &&
                std::ranges::count(settings.placement, "agent", &PlacementRule::attribute) == 0) {
@@ -211,7 +212,7 @@ class UngroupedSearch {
     for (const SoughtVolume& volume :
          sought_volumes(search_.state, search_.job, search_.stage, search_.instance)) {
       add(volume);
-      if (!result_.problem.empty()) return {.problem = std::move(result_.problem)};
+      if (!result_.problem.empty()) break;
     }
     return std::move(result_);
   }
@@ -227,8 +228,15 @@ class UngroupedSearch {
       return;
     }
     if (!volume.is_placed && is_made_by_instances(name)) return;
-    if (!search_.home.empty()) return check_home(name, holders);
-    restrict_to(name, holders);
+    if (search_.home.empty()) {
+      restrict_to(name, holders);
+    } else if (holders.contains(search_.home) || !is_missing_at_home(search_, name)) {
+      return;
+    } else {
+      refuse("its other volumes are on agent " + search_.home.value() + ", but " + name +
+                 " is on agent " + holders.begin()->value(),
+             name);
+    }
     if (!volume.is_binding || !may_record(name)) return;
     if (holders.size() == 1) {
       const VolumeCopy* copy = reports_.find(*holders.begin(), name);
@@ -242,11 +250,12 @@ class UngroupedSearch {
     std::set<AgentId> recorded = service_homes_of(search_, volume);
     recorded.insert(recorded_holder_of(search_.state, volume, role_));
     recorded.insert(find_volume_agent(search_.state, volume));
-    std::erase_if(recorded, [&](const AgentId& agent) {
-      return search_.state.find(agent) == nullptr ||
-             (agent != search_.home && was_never_created(agent, volume));
-    });
     std::set<AgentId> reported = reported_holders_of(search_, volume);
+    std::erase_if(recorded, [&](const AgentId& agent) {
+      const bool is_its_place = agent == search_.home && reported.empty();
+      return search_.state.find(agent) == nullptr ||
+             (!is_its_place && was_never_created(agent, volume));
+    });
     // A copy without a record may be left over, so only a home or a rule chooses it.
     const bool has_choice =
         std::ranges::any_of(recorded, [&](const AgentId& agent) { return is_allowed(agent); });
@@ -259,6 +268,12 @@ class UngroupedSearch {
   // The task for which the agent was recorded may have failed before its start.
   bool was_never_created(const AgentId& agent, const std::string& volume) const {
     if (reports_.of(agent) == nullptr || reports_.find(agent, volume) != nullptr) return false;
+    // The target of a move or a restore reports its copy a moment later.
+    if (!registry::recoveries_of(search_.state, volume).empty()) return false;
+    for (const auto& [source, record] : Evacuations(search_.state).all()) {
+      if (std::ranges::any_of(record.sets, [&](const VolumeSet& set) { return set.has(volume); }))
+        return false;
+    }
     const TasksOfAgent* its = search_.state.tasks_of(agent);
     return its == nullptr || std::ranges::none_of(its->keys, [&](const TaskKey& key) {
              const auto& ref = search_.state.find(key)->job;
@@ -286,20 +301,12 @@ class UngroupedSearch {
     const auto known = find_followed(search_.state, volume);
     if (!known || !is_usable_copy(search_, AgentId(known->agent), {})) return true;
     const AgentId agent(known->agent);
-    return agent != search_.home && may_use_volume(role_, known->role) &&
-           was_never_created(agent, volume);
+    return may_use_volume(role_, known->role) && was_never_created(agent, volume);
   }
 
   bool is_allowed(const AgentId& agent) const {
     return PlacementRules::why_never(search_.job, search_.stage, *search_.state.find(agent))
         .empty();
-  }
-
-  void check_home(const std::string& volume, const std::set<AgentId>& holders) {
-    if (holders.contains(search_.home) || !is_missing_at_home(search_, volume)) return;
-    refuse("its other volumes are on agent " + search_.home.value() + ", but " + volume +
-               " is on agent " + holders.begin()->value(),
-           volume);
   }
 
   void restrict_to(const std::string& volume, const std::set<AgentId>& holders) {

@@ -1,4 +1,5 @@
 // Instances of services return to the agents with their persistent volumes.
+#include "api/model/format.hpp"
 #include "master/volume_reports.hpp"
 #include "tests/unit/jobs/world.hpp"
 
@@ -226,6 +227,53 @@ TEST_CASE_METHOD(HomeWorld, "an instance gets no second copy of a shared volume"
 
   CHECK(place_members_on({"a1", "a2"}).empty());
   CHECK_THAT(why(), Contains("but logs is on agent a2"));
+}
+
+TEST_CASE_METHOD(HomeWorld, "jobs without a group wait for the agent of their volume", "[jobs]") {
+  apply(RaiseFormat{.format = registry::format_of_colocation_pages, .by = "test"});
+  master::VolumeReports reports;
+  for (const char* agent : {"a1", "a2"}) reports.set(AgentId(agent), "{}");
+  volume_reports = &reports;
+  submit_member("first", "", {"data"});
+  REQUIRE(place_members_on({"a1"}) == Places{{"first.main.0.1", "a1"}});
+  finish("first.main.0.1");
+  apply(LoseAgent{.agent = AgentId("a1"), .reason = "agent_lost", .at = wall});
+  reports.remove(AgentId("a1"));
+  lead();
+
+  const std::string kind = GENERATE("batch", "submitted service", "service", "reader");
+  CAPTURE(kind);
+  JobSpec next = job_of("next", kind == "batch" ? JobKind::batch : JobKind::service,
+                        {stage_of("main", 1, "cpus:1")});
+  if (kind == "service" || kind == "reader") {
+    next.service = "next";
+    next.version = 1;
+  }
+  next.stages[0].settings.volumes = {{.kind = VolumeKind::persistent,
+                                      .source = "data",
+                                      .target = "/data",
+                                      .read_only = kind == "reader"}};
+  submit(next);
+
+  CHECK(place_members_on({"a2"}).empty());
+  CHECK_THAT(why(), Contains("waits for agent a1, which has its volume data"));
+  apply(DeclareGone{.agent = AgentId("a1"), .reason = "burnt", .at = wall});
+  CHECK(place_members_on({"a2"}) == Places{{"next.main.0.1", "a2"}});
+}
+
+TEST_CASE_METHOD(HomeWorld, "a task with a writable bind mount is not replaced while it may write",
+                 "[jobs]") {
+  apply(RaiseFormat{.format = registry::format_of_safe_defaults, .by = "test"});
+  const bool is_read_only = GENERATE(false, true);
+  JobSpec job = job_of("writer", JobKind::service, {stage_of("main", 1, "cpus:2")});
+  job.stages[0].settings.volumes = {
+      {.source = "/srv", .target = "/srv", .read_only = is_read_only}};
+  submit(job);
+  REQUIRE(place_on({"a1"}).size() == 1);
+
+  apply(LoseAgent{.agent = AgentId("a1"), .reason = "agent_lost", .at = wall});
+
+  CHECK(place_on({"a2"}).empty() == !is_read_only);
 }
 
 }  // namespace cluster::jobs
