@@ -184,6 +184,10 @@ class DrainTest(VolumeTest):
         self.run_ok("agents", "reactivate", first["agent"])
         self.await_starts("plain", 2)
 
+        self.deploy("rival", "cpus = 0.1", options=())
+        self.await_text("another service writes to its volume data", "why", "rival")
+        self.remove("rival")
+
     def test_batches_and_later_services_find_the_data_of_earlier_work(self):
         def job(script, more=""):
             return self.write("tally.toml", f'name = "tally"\nshell = "{script}"\nvolumes = ["tally:data"]\n{more}')

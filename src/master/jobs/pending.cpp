@@ -367,6 +367,7 @@ Statement JobCore::why_ready(const JobQueueKey& order, std::size_t stage, Listin
   }
   const StageFailure failure = failure_of({order, stage});
   const bool waits_for_data = failure.refusal.reason == reasons::volume_agent_unavailable ||
+                              failure.refusal.reason == reasons::volume_unavailable ||
                               failure.refusal.reason == reasons::volumes_scattered;
   if (waits_for_data || (!spec.settings.colocate.empty() && !failure.refusal.empty()))
     return failure.refusal;

@@ -209,6 +209,11 @@ class UngroupedSearch {
         role_(role_of(search.job.stages[search.stage])) {}
 
   VolumeLocations run() && {
+    if (const std::string volume = find_occupied(); !volume.empty()) {
+      return {.problem = reasons::volume_unavailable.of(
+                  "another service writes to its volume " + volume +
+                  "; use another name, or give both the same colocate to share it")};
+    }
     for (const SoughtVolume& volume :
          sought_volumes(search_.state, search_.job, search_.stage, search_.instance)) {
       add(volume);
@@ -218,6 +223,19 @@ class UngroupedSearch {
   }
 
  private:
+  // Returns a volume that is new to the service, and to which another one writes alone.
+  std::string find_occupied() const {
+    const JobSpec& job = search_.job;
+    if (has_volumes_per_agent(job, search_.stage, search_.instance)) return {};
+    const ServiceVolumes& own = registry::find_service_volumes(search_.state, job.service);
+    for (const std::string& volume : local_volumes_of(job, search_.instance)) {
+      if (std::ranges::count(own.homes, volume, &VolumeHome::volume) == 0 &&
+          !live_homes_of(search_.state, volume, role_, job.service).empty())
+        return volume;
+    }
+    return {};
+  }
+
   void add(const SoughtVolume& volume) {
     const std::string& name = volume.name;
     const std::set<AgentId> holders = holders_of(name);

@@ -168,7 +168,7 @@ void ServiceUsers::deploy(const ClusterState& state, const std::string& name, bo
   }
   if (has_volumes_ && world_.random().chance(2, 3)) {
     stage.settings.volumes = {{.kind = VolumeKind::persistent,
-                               .source = "data",
+                               .source = name + "-data",
                                .target = "/data",
                                .shared = world_.random().chance(1, 4)}};
   }
