@@ -26,7 +26,7 @@ std::vector<ReadingCommand> reading_commands(ServedCluster& cluster, std::size_t
   using With = const cluster::Client&;
   add("status", [](With client) { return client.status(); });
   add(
-      "tasks", [](With client) { return client.tasks(); }, instances);
+      "tasks", [](With client) { return client.tasks({.allow_missing = true}); }, instances);
   add(
       "tasks --project", [](With client) { return client.with_project("team0").tasks(); },
       instances / projects);

@@ -262,6 +262,7 @@ class ReplicasTest(BackupTest):
         moment = [self.next_backup(name)["backed_up_at"] for name in names][-1]
         write("wrong")
 
+        self.assertIn("choose --replicas", self.refused("volumes", "recover", "--force", "--at", moment, "db"))
         self.ok("volumes", "recover", "--force", "--replicas", "all", "--at", moment, "db.0")
         expect("old", "old")
 

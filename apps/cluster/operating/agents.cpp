@@ -186,7 +186,7 @@ int change_agents_by_attribute(const Client& client, const ChangeAgentOptions& o
     return fail({Errc::invalid_argument,
                  "only drain and reactivate take an attribute, and without --expect-revision"});
   if (!drains && !options.change.idempotency_key.empty())
-    complain("warning: --idempotency-key has no effect when agents are reactivated by attribute");
+    return fail({Errc::invalid_argument, "reactivating by attribute takes no --idempotency-key"});
   DrainAgentsOptions site = options.site;
   site.idempotency_key = options.change.idempotency_key;
   auto agents = drains ? client.drain_agents(options.agent, site).get()

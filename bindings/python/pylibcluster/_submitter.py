@@ -187,7 +187,7 @@ class Submitter:
     async def _explain(self, job: str) -> None:
         self._asked_at = time.monotonic()
         with contextlib.suppress(ClusterError):
-            for task in await self.client.tasks(job=job, open_only=True):
+            for task in await self.client.tasks(job=job, open_only=True, allow_missing=True):
                 if task.why:
                     self._warn(task.detail.name, f"job {job} waits: {task.why}")
 

@@ -162,10 +162,9 @@ bool is_in_restore(const VolumeProtection& volume, const wire::RecoveryStatus& s
          std::ranges::count(restore.emptied, volume.name) > 0;
 }
 
-// Narrows the volumes and completes the options for a name that stands for several volumes.
+// Narrows the volumes and checks the options for a name that stands for several volumes.
 Result<void> fit_recovery(const std::string& name, ProtectedVolumes& chosen,
-                          RecoverVolumeOptions& options, const wire::AgentRows& agents,
-                          const VolumeContext& context) {
+                          const RecoverVolumeOptions& options, const wire::AgentRows& agents) {
   if (options.copy_from && options.replicas != ReplicaRestore::copy)
     return Error{Errc::invalid_argument, "--copy-from needs --replicas copy"};
   if (chosen.size() < 2) return {};
@@ -196,10 +195,11 @@ Result<void> fit_recovery(const std::string& name, ProtectedVolumes& chosen,
       !std::ranges::all_of(chosen, is_live))
     std::erase_if(chosen, is_live);
   if (options.force && options.replicas == ReplicaRestore::ask && options.agent.empty()) {
-    options.replicas = ReplicaRestore::alone;
-    context.report({.warnings = {"each instance of " + name +
-                                 " goes back to its own backup, so one may be ahead of another; "
-                                 "--replicas all restores them together"}});
+    return Error{Errc::invalid_argument,
+                 fmt::format("if each instance of {} goes back to its own backup, one may be ahead "
+                             "of another; choose --replicas all for replicas, or --replicas alone "
+                             "for independent instances",
+                             name)};
   }
   return {};
 }
@@ -217,7 +217,7 @@ Result<void> recover_work(const std::string& name, const RecoverVolumeOptions& g
   if (!agents) return agents.error();
   const auto is_staged = masters_know(context.call, wire::GetVolumeRestores()).get();
   if (!is_staged) return is_staged.error();
-  if (auto fits = fit_recovery(name, *chosen, options, *agents, context); !fits) return fits;
+  if (auto fits = fit_recovery(name, *chosen, options, *agents); !fits) return fits;
   // The restored volume would get a writer while the original still has one.
   std::set<std::string> probed;
   for (const VolumeProtection& one : *chosen) {
