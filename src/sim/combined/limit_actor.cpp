@@ -2,6 +2,7 @@
 //
 // A deployment that would exceed a limit in the leader's state is never stored. The sums by which
 // the leader decides agree with a scan. After the faults, the state has the masters' limits.
+#include <algorithm>
 #include <set>
 
 #include "api/model/size_limits.hpp"
@@ -51,7 +52,7 @@ class LimitActor final : public Actor {
 
  private:
   static constexpr const char* name_prefix = "filler";
-  static constexpr std::uint32_t services_max = 6;  // The other actors need five.
+  static constexpr std::uint32_t services_max = 8;  // The other actors need seven.
   static constexpr std::uint32_t instances_max = 30;
 
   static bool has_limits(const ClusterState& state) {
@@ -64,6 +65,14 @@ class LimitActor final : public Actor {
     for (const auto& service : documents::services.all(state)) {
       ++size.services;
       size.instances += service->instances;
+    }
+    for (const auto& [id, job] : state.jobs()) {
+      if (job.spec.kind != JobKind::service || !job.spec.service.empty() || is_terminal(job.state))
+        continue;
+      size.instances += std::ranges::count_if(job.tasks.front(), [&](const JobTask& task) {
+        return task.state == JobTask::State::launched ||
+               (task.state == JobTask::State::waiting && job.state == JobState::active);
+      });
     }
     return size;
   }
