@@ -274,7 +274,7 @@ class TaskNetworkTest(unittest.TestCase):
         try:
             until(lambda: "established" in output(*on(2), "nft", "list table inet wall")
                   and "ESTABLISHED" in output(*on(1), "iptables", "-S", "FORWARD"), 15, "the exceptions are replaced")
-            self.assertEqual(connect_from([], *published), ["TimeoutError"] * 2)
+            until(lambda: connect_from([], *published) == ["TimeoutError"] * 2, 20, "the forward chains decide")
             self.assertEqual(self.ask("shop~web", self.db), [self.web])
             command(*on(2), "nft", "add rule inet wall forward meta l4proto tcp ct original proto-dst 7200 accept")
             self.assertEqual(connect_from([], published[1]), [self.gateway(self.db)])

@@ -58,7 +58,8 @@ std::string route_in_router(const VethLink& link, const std::string& uplink) {
   commands += link.outer_commands();
   commands += "neighbour replace " + hop + " lladdr 52:55:0a:00:02:02 nud permanent\n";
   commands += "route replace default via " + hop + " onlink" + table;
-  // Unlike routes, the rule outlasts the devices.
+  // Unlike routes, the rules outlast the devices. The first is for the router's own refusals.
+  commands += "rule add priority 40000 iif lo from " + link.address + table;
   commands += "rule add priority 40000 iif " + link.device + table;
   const std::string problem = run_ip_batch(link.program, commands);
   return problem.ends_with("File exists") ? "" : problem;
