@@ -72,6 +72,8 @@ void MasterDigests::release_waiting() {
 
 void MasterDigests::on_note(Position at, const registry::DigestNote& note) {
   if (const auto* report = std::get_if<registry::ReportDigest>(&note)) {
+    // This is an upgrade, which must go on while a member is down.
+    if (registry::format_up_to(report->reads) == registry::format_first) has_old_member_ = true;
     formats_.on(*report);
     raise_format();
     return watch_.on_report(*report);
@@ -90,7 +92,6 @@ void MasterDigests::raise_format() {
     if (member.role != MemberRole::witness && member.has_joined) keepers.push_back(member.id);
   }
   const auto agreed = formats_.agreed(keepers);
-  if (agreed == registry::format_first) has_old_member_ = true;
   if (!agreed || *agreed <= registry_.state().format()) return;
   // Proposes only once. If the command is lost, the next comparison repeats it.
   formats_.begin({});

@@ -18,6 +18,7 @@
 #include "master/jobs/upload_collector.hpp"
 #include "master/state/digest.hpp"
 #include "master/state/resumption.hpp"
+#include "tests/snapshot_text.hpp"
 #include "tests/unit/jobs/queued_time_limits.hpp"
 #include "tests/unit/jobs/world.hpp"
 
@@ -77,6 +78,13 @@ struct InputWorld : JobWorld {
                             .digests = Bytes(encode(digests))};
     apply(EndTask{{jobs_framework(), status.task}, status});
     CHECK(state.digest() == registry::recompute_digest(state));
+  }
+  void check_snapshot() {
+    test::SnapshotText text;
+    REQUIRE(state.begin_snapshot()(text));
+    const auto restored = ClusterState::restore(text);
+    REQUIRE(restored);
+    CHECK(*restored->find(JobId("j")) == job());
   }
   const JobRecord& job() const { return *state.find(JobId("j")); }
   const TaskRecord& task(const std::string& id) const {
@@ -154,6 +162,7 @@ class ShufflingWorld : public InputWorld {
 
   void step() {
     if (below(10) == 0) {
+      check_snapshot();
       lead();
       set_free(agent, amount("cpus:1000;mem:100000"), all_needs());
     }
@@ -341,6 +350,7 @@ TEST_CASE("all tasks of a batch run the image that has started first", "[jobs][i
     world.apply(RetryJob{.job = JobId("j"), .stage = "", .at = world.wall});
   }
 
+  world.check_snapshot();
   world.pass(std::chrono::minutes(1));
   world.place();
   const std::vector<TaskSpec> again = world.placed();
