@@ -10,5 +10,5 @@ MUTANTS = [
     ("an application mounts another's volume", PARTS, "return part_conflict(run, part, owner);", "continue;", (), JUDGE),
     ("the volumes of an unclaimed service are free", PARTS, "    add_volume_parts(*spec, parts);\n", "", (), JUDGE),
     ("a private image is found by its digest", "src/agentlib/images/image/image_records.cpp",
-     ' + (owner_.empty() ? "" : "-" + sha256_hex(owner_))', "", (), ("images/image_cache_test",)),
+     '"-" + sha256_hex(user_.owner)', "std::string()", (), ("images/image_cache_test",)),
 ]

@@ -25,7 +25,13 @@ void hide_words(std::vector<std::string>& words, bool follows_entrypoint) {
 }
 
 void hide_each_value(std::map<std::string, std::string>& values) {
-  for (auto& [name, value] : values) value = hidden_value;
+  // The cluster sets these, and its clients read them.
+  static constexpr std::string_view open[] = {
+      "CLUSTER_SCHEDULED_AT", "DCOS_PACKAGE_NAME", "DCOS_PACKAGE_VERSION",
+      "MARATHON_APP_LABEL_DCOS_PACKAGE_NAME", "MARATHON_APP_LABEL_DCOS_PACKAGE_VERSION"};
+  for (auto& [name, value] : values) {
+    if (std::ranges::count(open, name) == 0) value = hidden_value;
+  }
 }
 
 void hide_command(Command& command, const TaskSettings& settings) {
