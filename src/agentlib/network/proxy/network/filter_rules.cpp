@@ -141,6 +141,7 @@ add set {table} private {{ type ipv4_addr; }}
 add set {table} insiders {{ type ipv4_addr; }}
 add chain {table} to-mapped-port
 add rule {table} to-mapped-port ip daddr != @private accept
+add rule {table} to-mapped-port ip saddr 127.0.0.0/8 accept
 add rule {table} to-mapped-port ip saddr @insiders accept
 add rule {table} to-mapped-port ip daddr . meta l4proto . th dport @open-to-outside accept
 add rule {table} to-mapped-port goto refuse
@@ -335,7 +336,7 @@ void FilterRules::add_host_ports(const HostRoutes& host, Table& next) {
 void FilterRules::add_mapped_ports(const NetworkView& view, const wire::NetworkRow& own,
                                    const HostRoutes& host, Table& next) {
   Elements& insiders = next.sets["insiders"];
-  insiders.try_emplace("10.0.2.2");  // slirp4netns gives this address to clients on loopback.
+  insiders.try_emplace("10.0.2.2");  // slirp4netns gives this address to TCP clients on loopback.
   for (const std::uint32_t address : host.own_addresses) insiders.try_emplace(ipv4_text(address));
   for (const auto& [key, row] : view.rows()) {
     if (parse_ipv4(row.machine)) insiders.try_emplace(row.machine);
