@@ -77,6 +77,14 @@ def status_of(url: str, *options: str) -> int:
 
 @unittest.skipUnless(os.geteuid() == 0 and CURL and shutil.which("busybox"), "it needs root, curl and busybox")
 class Strangers(unittest.TestCase):
+    images: str
+    image: str
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.images = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="cluster-images-"))
+        cls.image = write_probe_image(cls.images + "/probe", Path(CURL))
+
     def setUp(self) -> None:
         command("ip", "link", "set", "lo", "up")
         self.other = OrdinaryUser(subordinate_ids=False)
@@ -100,7 +108,8 @@ class Strangers(unittest.TestCase):
     def holder(self, name: str, kind: str = "client") -> Run:
         """Returns a client with a certificate of the cluster's CA."""
         if not (self.certs / f"{kind}-{name}").exists():
-            program("certs", kind, str(self.certs), "--name", name, "--host", "127.0.0.1", check=True)
+            hosts = ("--host", "127.0.0.1") if kind == "agent" else ()
+            program("certs", kind, str(self.certs), "--name", name, *hosts, check=True)
         return self.client("--master", f"127.0.0.1:{self.port}", "--certs", self.certs / f"{kind}-{name}")
 
     def start(self, *arguments: object, **options: Any) -> subprocess.Popen[bytes]:
@@ -123,7 +132,7 @@ class Strangers(unittest.TestCase):
     def start_agent(self) -> None:
         self.holder("one", "agent")
         self.start(PROGRAM, "agent", "--masters", f"127.0.0.1:{self.port}", "--dir", self.base / "agent",
-                   "--certs", self.certs / "agent-one", "--resources", "cpus:4;mem:2048;disk:1024")
+                   "--certs", self.certs / "agent-one", "--resources", "cpus:4;mem:2048;disk:1024", "--host-path", self.images)
 
     def check_closed(self, owner: Run, url: str, apis: tuple[str, ...] = ("docker", "ecs", "dcos")) -> None:
         owner("status", "--wait", f"{60 * SLOWNESS:.0f}s")
@@ -139,18 +148,21 @@ class Strangers(unittest.TestCase):
 
         ports = tcp_listeners()
         self.assertIn(url.partition("//")[2], ports)
-        variables = {"PORTS": " ".join(ports), "DIRECTORY": str(self.base), "PRIVATE": PRIVATE,
-                     "SOCKETS": " ".join(row[4] for row in listeners("-x") if row[4] != "*")}
+        # Nobody accepts the connections of a beacon, which only tell when its process ends.
+        sockets = [row[4] for row in listeners("-x") if not row[4].startswith(("*", "@cluster-beacon/"))]
+        variables = {"PORTS": " ".join(ports), "DIRECTORY": str(self.base), "PRIVATE": PRIVATE, "SOCKETS": " ".join(sockets)}
+        own = {"PORTS": url.partition("//")[2], "DIRECTORY": str(self.base), "PRIVATE": PRIVATE, "PATH": os.environ["PATH"]}
+        seen = subprocess.run(["sh", "-c", PROBE], env=own, capture_output=True, text=True, check=False).stdout
+        self.assertRegex(seen, f"(?s)port 200 GET {url}/metrics.*readable", "the probe finds what is open to the owner")
         with self.subTest("another account"):
             found = self.other.run("sh", "-c", PROBE, env=self.other.environment | variables, timeout=200)
             self.assertEqual(found.stdout.splitlines(), ["done"], found.stderr)
             for port in ports:
                 asked = self.other.run(PROGRAM, "jobs", "--master", port, "--insecure", "--timeout", "300ms")
                 self.assertEqual(asked.returncode, 1, port)
-        with self.subTest("a task with an image"), tempfile.TemporaryDirectory() as files:
-            image = write_probe_image(files + "/image", Path(CURL))
+        with self.subTest("a task with an image"):
             settings = [f"--env={name}={value}" for name, value in variables.items()]
-            found = owner("run", "--image", image, "--network", "host", *settings, "--", "sh", "-c", PROBE, timeout=200)
+            found = owner("run", "--image", self.image, "--network", "host", *settings, "--", "sh", "-c", PROBE, timeout=200)
             self.assertEqual(found.stdout.splitlines(), ["done"], found.stderr)
 
     def check_certificates(self) -> None:
@@ -169,7 +181,7 @@ class Strangers(unittest.TestCase):
 
     def test_up(self) -> None:
         owner = self.client("--dir", self.base / "c")
-        owner("up", "--http-port", self.http)
+        owner("up", "--http-port", self.http, "--host-path", self.images)
         self.addCleanup(owner, "down", "--yes", check=False)
         masters = json.loads((self.base / "c/cluster.json").read_text())["masters"]
         self.certs, self.port = self.base / "c/certs", int(masters[0]["endpoint"].rpartition(":")[2])
@@ -191,7 +203,7 @@ class Strangers(unittest.TestCase):
     def test_create(self) -> None:
         owner = self.client()
         node = self.start(PROGRAM, "create", "--dir", self.base / "node", "--advertise", "127.0.0.1", "--port", self.port,
-                          "--http-port", self.http, "--foreground", "--json", stdout=subprocess.PIPE,
+                          "--http-port", self.http, "--host-path", self.images, "--foreground", "--json", stdout=subprocess.PIPE,
                           env={"HOME": str(self.base), "PATH": os.environ["PATH"]})
         assert node.stdout is not None
         owner("login", json.loads(node.stdout.readline())["tokens"]["user"])
@@ -201,6 +213,7 @@ class Strangers(unittest.TestCase):
     @unittest.skipUnless(shutil.which("slirp4netns") and os.path.exists("/dev/net/tun"), "it needs slirp4netns")
     def test_a_rootless_task_is_not_the_account_that_connects_for_it(self) -> None:
         user = OrdinaryUser()
+        del user.environment["CLUSTER_CONTEXT"]
         self.addCleanup(lambda: kill_all(processes_of(user.home)))
         node = self.start(PROGRAM, "create", "--dir", user.home + "/node", "--advertise", "127.0.0.1", "--listen", "0.0.0.0",
                           "--port", self.port, "--http-port", self.http, "--foreground", "--json", stdout=subprocess.PIPE,
@@ -218,7 +231,7 @@ class Strangers(unittest.TestCase):
     def test_embedded_node(self) -> None:
         self.make_certificates()
         self.start(EMBEDDED_NODE, self.base / "node", self.certs / "member-1", Path(PROGRAM).with_name("cluster-supervisor"),
-                   self.port, self.http)
+                   self.port, self.http, self.images)
         self.check_closed(self.holder("admin"), f"http://127.0.0.1:{self.http}", apis=())
         self.check_certificates()
 
