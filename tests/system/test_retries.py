@@ -94,9 +94,7 @@ class RetriesTest(team_cluster.TeamTest):
         job = self.submit(json.dumps({"name": "locked", "stage": [SMALL | stage for stage in stages]}))
         self.ended(job)
         for options in [], ["--only", "work"], ["--mem", "48"]:
-            refused = self.alice("retry", job, *options, check=False)
-            self.assertEqual(refused.returncode, 1)
-            self.assertIn("the clean-up unlock has run", refused.stderr)
+            self.assertIn("the clean-up unlock has run", self.alice.refused("retry", job, *options))
 
         self.alice("retry", job, "--stage", "unlock")
         self.ended(job)
