@@ -189,6 +189,19 @@ class JobFileMoves(unittest.TestCase):
 
         self.check_files(job)
 
+    def test_the_last_machine_of_a_pool_leaves_after_the_download(self) -> None:
+        self.start(0)
+        self.ok("pools", "set", "--wait", "-", input="""name = "p"
+            provider = "local"
+            idle_max = "1s"
+            types = [{ name = "small", resources = "cpus:2;mem:1GiB" }]""")
+        self.ok("run", "--name", "made", "--role", "a", "--output", "n", "--", "sh", "-c", "echo 5 > n", env=self.ann)
+        until(lambda: "which nobody has downloaded" in str(self.cluster.json("pools", "show", "p")), 30, "the machine is kept")
+
+        self.ok("outputs", "made", "--to", self.cluster.base + "/got", env=self.ann)
+
+        until(lambda: not self.cluster.json("pools", "show", "p")["machines"], 60, "the machine is deleted")
+
 
 if __name__ == "__main__":
     unittest.main()

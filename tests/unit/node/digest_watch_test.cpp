@@ -7,6 +7,7 @@
 #include <fstream>
 #include <future>
 #include <iterator>
+#include <optional>
 #include <thread>
 
 #include "api/admin/client.hpp"
@@ -28,21 +29,26 @@ constexpr Duration patience = seconds(120);
 
 class Masters {
  public:
-  // `limits_of_last` applies to the last master.
-  explicit Masters(RegistryLimits limits_of_last) {
+  // `limits_of_last` applies to the last master. Without them, that member is only a log, which
+  // founds the cluster but never reports its formats.
+  explicit Masters(std::optional<RegistryLimits> limits_of_last) {
     std::string path = std::filesystem::temp_directory_path() / "cluster-digest-XXXXXX";
     REQUIRE(::mkdtemp(path.data()) != nullptr);
     folder_ = path;
     for (std::size_t i = 0; i < masters; ++i) {
       peers_.push_back({NodeId(i + 1), {"127.0.0.1", test::free_port()}});
     }
-    for (std::size_t i = 0; i < masters; ++i) {
-      start(i, i + 1 == masters ? limits_of_last : RegistryLimits{});
+    for (std::size_t i = 0; i + 1 < masters; ++i) start(i, RegistryLimits{});
+    if (limits_of_last) {
+      start(masters - 1, *limits_of_last);
+    } else {
+      bare_log_.emplace(Log::open(runtimes_.back(), log_options(masters - 1)).value());
     }
     client_ = std::make_unique<admin::Client>(own_.host(),
                                               std::vector{peers_[0].endpoint, peers_[1].endpoint});
   }
   ~Masters() {
+    bare_log_.reset();
     for (auto& one : nodes_) one.reset();
     std::filesystem::remove_all(folder_);
   }
@@ -51,8 +57,10 @@ class Masters {
   Result<Answer> ask(wire::AdminBody question) {
     return admin::expect<Answer>(client_->ask(std::move(question), patience).get());
   }
-  void stop(std::size_t i) { nodes_[i].reset(); }
-  void restart(std::size_t i) { start(i, RegistryLimits{}); }
+  void start_last() {
+    bare_log_.reset();
+    start(masters - 1, RegistryLimits{});
+  }
   Result<wire::Done> submit(const JobSpec& job, Duration timeout) {
     return admin::expect<wire::Done>(client_->ask(wire::SubmitJobRequest{job}, timeout).get());
   }
@@ -99,14 +107,19 @@ class Masters {
   std::string directory(std::size_t i) const { return folder_ + "/" + std::to_string(i + 1); }
 
  private:
+  LogOptions log_options(std::size_t i) const {
+    LogOptions log;
+    log.self = peers_[i].id;
+    log.members = peers_;
+    log.cluster = ClusterUid(77);
+    log.directory = directory(i);
+    log.election_timeout = seconds(3);
+    log.heartbeat_interval = milliseconds(50);
+    return log;
+  }
   void start(std::size_t i, RegistryLimits limits) {
     node::MasterNodeOptions options{.version = "test"};
-    options.log.self = peers_[i].id;
-    options.log.members = peers_;
-    options.log.cluster = ClusterUid(77);
-    options.log.directory = directory(i);
-    options.log.election_timeout = seconds(3);
-    options.log.heartbeat_interval = milliseconds(50);
+    options.log = log_options(i);
     options.digest_interval = milliseconds(100);
     states_[i] = std::make_unique<registry::RegistryDriver>(runtimes_[i].host(), limits);
     auto started = node::MasterNode::start(runtimes_[i].host(), *states_[i], options,
@@ -127,6 +140,7 @@ class Masters {
   std::vector<Peer> peers_;
   std::array<std::unique_ptr<registry::RegistryDriver>, masters> states_;
   std::array<std::unique_ptr<node::MasterNode>, masters> nodes_;
+  std::optional<Log> bare_log_;
   std::array<std::future<Error>, masters> failures_;
   // Connects to the first two masters, because the last one may be wrong.
   std::unique_ptr<admin::Client> client_;
@@ -160,8 +174,7 @@ TEST_CASE("masters that all read the newest format come to have it", "[node][for
 }
 
 TEST_CASE("a new cluster takes no batch before it can keep its results", "[node][format]") {
-  Masters cluster{RegistryLimits{}};
-  cluster.stop(2);  // Before the first election.
+  Masters cluster{std::nullopt};
   cluster.let_first_lead();
   StageSpec stage{.name = "s"};
   stage.command.argv = {"true"};
@@ -171,7 +184,7 @@ TEST_CASE("a new cluster takes no batch before it can keep its results", "[node]
   const auto early = cluster.submit(job, seconds(6));
   REQUIRE_FALSE(early);
   CHECK_THAT(early.error().context, Contains("all its masters have agreed"));
-  cluster.restart(2);
+  cluster.start_last();
 
   REQUIRE(cluster.submit(job, patience));
   const auto stored = cluster.ask<wire::JobAnswer>(wire::GetJob{.job = job.id});
