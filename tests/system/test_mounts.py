@@ -233,7 +233,8 @@ services:
                                  "--", "sh", "-c", "echo $WORD $(stat -c %a /word)"), "hello 444")
 
     def build_steps(self, name, steps, *options):
-        shutil.copytree(self.base / "image/root", self.base / name / "root", symlinks=True, dirs_exist_ok=True)
+        if not (self.base / name / "root").exists():
+            shutil.copytree(self.base / "image/root", self.base / name / "root", symlinks=True)
         self.write(f"{name}/Dockerfile", "FROM scratch AS base\nCOPY root /\nENV PATH=/bin\n" + "\n".join(steps))
         return self.cluster("build", name, name, *options, cwd=self.base)
 
