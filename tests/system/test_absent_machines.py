@@ -43,6 +43,22 @@ class AbsentMachines(test_recovery.Machines):
         until(lambda: not alive(process), 20, "the former database has ended")
         self.assertEqual([file.read_text() for file in self.base.glob("d/agent/volumes/**/row")], ["kept\n"])
 
+    def test_neither_a_timeout_nor_a_revocation_gives_up_a_database(self) -> None:
+        self.kill("a")
+        self.start("a", "create", "--dir", "a", "--foreground", "--agent-gone-after", "1s", awaited="")
+        until(lambda: self.call("agents", "deactivate", "a").returncode == 0, 30, "the master is back")
+        self.join("b", "agent")
+        self.deploy()
+        self.join("c", "agent")
+        ids = {row["hostname"]: row["id"] for row in self.rows("agents")}
+
+        self.ok("identities", "revoke", ids["b"])
+        until(lambda: self.agents()[ids["b"]] != "registered", 30, "b is locked out")
+        self.kill("c")
+
+        until(lambda: self.agents()[ids["c"]] == "gone", 60, "the agent without volumes is gone")
+        self.assertEqual(self.agents()[ids["b"]], "unreachable")
+
     def removed_token(self) -> str:
         token = self.ok("join-tokens", "create", "agent")
         for row in self.rows("join-tokens"):

@@ -10,6 +10,7 @@
 #include "api/pki/token.hpp"
 #include "api/wire/identity_messages.hpp"
 #include "master/controllers/pki/authority/leader.hpp"
+#include "master/needed_volumes.hpp"
 #include "sim/combined/actors.hpp"
 #include "sim/combined/plain_signer.hpp"
 
@@ -42,6 +43,11 @@ class AuthorityActor final : public Actor {
       const auto token = pki::decode_token(scene_.join_tokens[id]);
       maintain(state, key_of(id), token ? token->secret : shared_secret);
       if (scene_.sometimes(800)) scene_.request(wire::RevokeIdentityRequest{key_of(id)});
+    }
+    // The masters leave it to an operator to give up the data of a revoked agent.
+    for (const auto& [id, agent] : state.agents()) {
+      if (revoked_.contains(key_of(id)) && !master::loss_of_removal(state, {}, id).empty())
+        scene_.cluster.propose(DeclareGone{id, "the operator said so", scene_.right_time()});
     }
     if (!used_secret_.empty() && scene_.sometimes(10)) maintain(state, "latecomer", used_secret_);
     if (!revoked_.empty() && scene_.sometimes(10))
