@@ -284,21 +284,21 @@ class SubordinateIdsTest(RootlessTest):
     def test_volumes_keep_their_owners_and_modes_on_a_root_agent(self) -> None:
         other = Cluster("--masters", "1", "--agents", "1")
         self.addCleanup(other.remove)
-        self.ok("projects", "create", "blog")
+        self.ok("projects", "create", "promoted")
         volume = 'ordered = true\nvolumes = ["data:/data"]\n'
         simple = "cd /data; umask 77; chmod 700 .; mkdir d; echo rows >d/rows; chmod u+s d/rows"
         files = {}
         for name, settings, script in (("db", "", f"chown app:app /data; {FILL}"), ("root", "", simple),
                                        ("app", 'user = "app"\n', simple)):
-            self.deploy(name, volume + settings, "--project", "blog")
-            files[name] = self.inside(f"blog~{name}", f"{script}; {LIST}")
-        self.ok("volumes", "backup", "--snapshot", "blog~app.0.data", "app.tar.zst")
+            self.deploy(name, volume + settings, "--project", "promoted")
+            files[name] = self.inside(f"promoted~{name}", f"{script}; {LIST}")
+        self.ok("volumes", "backup", "--snapshot", "promoted~app.0.data", "app.tar.zst")
 
-        self.ok("migrate", "blog", "--to", other.directory, user=0)
+        self.ok("migrate", "promoted", "--to", other.directory, user=0)
 
-        self.assertEqual({name: self.inside(f"blog~{name}", LIST, cluster=other) for name in files}, files)
-        other("volumes", "restore", "--force", "blog~app.0.data", str(self.home / "app.tar.zst"), check=True)
-        self.assertEqual(self.inside("blog~app", LIST, cluster=other), files["app"])
+        self.assertEqual({name: self.inside(f"promoted~{name}", LIST, cluster=other) for name in files}, files)
+        other("volumes", "restore", "--force", "promoted~app.0.data", str(self.home / "app.tar.zst"), check=True)
+        self.assertEqual(self.inside("promoted~app", LIST, cluster=other), files["app"])
 
 
 class SingleIdTest(RootlessTest):
