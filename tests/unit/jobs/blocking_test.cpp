@@ -228,6 +228,8 @@ TEST_CASE("jobs and volumes that wait for one agent cost nothing elsewhere", "[j
     REQUIRE(world.settle().size() == 1);
     world.allocator->remove_agent(AgentId("home"));
     world.apply(LoseAgent{.agent = AgentId("home"), .reason = "agent_lost", .at = world.wall});
+    for (int i = 0; i < count; ++i)
+      world.end("db" + std::to_string(i) + ".main.0.1", TaskState::lost);
     world.join("other", all_of_agent, {"volumes"});
     world.pass(std::chrono::seconds(20));
     const std::uint64_t cost = world.steady_cost();

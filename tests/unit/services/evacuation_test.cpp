@@ -225,7 +225,7 @@ TEST_CASE("a volume never replaces another of the same name", "[evacuation]") {
   if (is_forced) world.evacuate("a0", evacuated_by_force);
   world.activate("a2");
   world.pass(100);
-  CHECK(world.on("a2") == 1);
+  CHECK(world.on("a2") == (is_forced ? 0 : 1));  // A service waits for a volume that stays.
   CHECK(world.live_on("a0").empty() != is_forced);
 }
 
