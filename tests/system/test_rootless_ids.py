@@ -211,7 +211,8 @@ class SubordinateIdsTest(RootlessTest):
 
     def test_an_init_container_gives_a_volume_to_the_main_one(self):
         for name, model in (("job", "false"), ("pod", "true")):
-            self.deploy(name, f'''user = "app"\nown_system_files = {model}\nvolumes = ["data:/data", "app:/app"]
+            self.deploy(name, f'''user = "app"\nown_system_files = {model}
+                volumes = ["{name}-data:/data", "{name}-app:/app"]
                 [[containers]]
                 name = "prepare"
                 kind = "init"

@@ -196,7 +196,6 @@ class Operations(unittest.TestCase):
             network.ports = [{ name = "http" }]
             checks = [{ kind = "http", purpose = "readiness", path = "/", interval = "3s" }]""")
         self.addCleanup(self.cluster, "kill", "--wait", "desk")
-        self.addCleanup(self.page.open, "about:blank")
         self.log_in("olga", "deploy?service=desk")
         self.page.until(lambda: "sleep" in self.page.run("return document.querySelector('#file').value"), "the file")
         self.page.click_text("Form", "button")
@@ -221,7 +220,6 @@ class Operations(unittest.TestCase):
 
     def test_a_logout_that_fails_says_so(self) -> None:
         self.log_in("victor")
-        self.addCleanup(self.page.open, "about:blank")
         self.page.devtools("Network.enable")
         self.page.devtools("Network.setBlockedURLs", urls=["*/session"])
         self.addCleanup(self.page.devtools, "Network.setBlockedURLs", urls=[])
