@@ -169,7 +169,7 @@ class EcsTest(ClusterTest):
             program(*words.split(), "--dir", self.cluster.directory, check=True,
                     env=dict(os.environ, CLUSTER_TOKEN=str(token)))
 
-        for grant in ("admin admin", "red developer --role red", "blue developer --role blue"):
+        for grant in ("admin admin", "red developer host --role red", "blue developer host --role blue"):
             as_root(f"rights grant {grant}")
             self.addCleanup(as_root, f"rights revoke {grant}")
         arns = {}

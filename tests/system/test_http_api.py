@@ -155,7 +155,7 @@ class RoutesTest(ApiTest):
         token = self.token_of("fred", ["view"])
         self.post("exec/front", {"command": ["true"]}, status=403, token=token)
         self.assertTrue(self.audited("fred", "exec/front")[0]["refused"])
-        self.post("grants", {"principal": "fred", "rights": ["exec"], "job": "front"})
+        self.post("grants", {"principal": "fred", "rights": ["exec", "host"], "job": "front"})
         result = self.post("exec/front", {"command": ["sh", "-c", "cat; exit 3"], "input": encoded("hi")}, token=token)
         self.assertEqual((result["output"], result["exit"]["code"]), (encoded("hi"), 3))
         self.assertIsNone(self.audited("fred", "exec on task " + own["id"])[0]["refused"])
@@ -172,7 +172,7 @@ class RoutesTest(ApiTest):
 
     def test_an_interactive_command_belongs_to_its_caller(self) -> None:
         task = self.deploy("shell")
-        token = self.token_of("ida", ["view", "exec"], job="shell")
+        token = self.token_of("ida", ["view", "exec", "host"], job="shell")
         for name, rights in (("ivo", ["view"]), ("ines", ["exec"])):
             self.token_of(name, ["view"])
             self.post("exec/shell/start", {"command": ["true"]}, status=403, token=self.token_of(name, rights, job="other"))
@@ -189,7 +189,7 @@ class RoutesTest(ApiTest):
 
     def test_an_interactive_command_ends_with_its_reader_its_input_or_its_permission(self) -> None:
         self.deploy("ending")
-        token = self.token_of("jo", ["view", "exec"])
+        token = self.token_of("jo", ["view", "exec", "host"])
         for end in ("reader", "input", "permission"):
             session = self.start_exec("ending", "echo $$; exec sleep 1000", token=token)
             connection = self.send("POST", session + "output", token=token)
@@ -313,7 +313,7 @@ class MembersTest(ApiTest):
         self.cluster("roles", "web", "--weight", "1", check=True)  # Waits for the newest format of the state.
         self.deploy("web")
         self.post("exec/web", {"command": ["true"]})
-        self.audited("127.0.0.1", "exec on task")
+        self.audited("local", "exec on task")
         masters = self.get("masters")
         self.assertEqual([master["is_up"] for master in masters], [True] * 3)
         stream = self.send("GET", "logs/web?follow").getresponse()

@@ -47,7 +47,7 @@ class TeamsTest(FilesTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        for grant in ("local admin", "ann developer --role a", "bob developer --role b", "bob viewer"):
+        for grant in ("local admin", "ann developer --role a", "bob developer host --role b", "bob viewer"):
             cls.cluster("rights", "grant", *grant.split(), check=True)
         cls.ann, cls.bob = ({**os.environ, "CLUSTER_TOKEN": cls.cluster("tokens", "make", name, check=True).stdout.strip()}
                             for name in ("ann", "bob"))

@@ -291,6 +291,8 @@ class PermissionsTest(TwoClusters):
         ok("eu", "rights", "grant", "bob", "agents")
         self.refused("the source: bob lacks", "bob-eu", "migrate", "other", "--to", "bob-us")
 
+        for site in ("eu", "us"):  # The service has the machine's network.
+            ok(site, "rights", "grant", "bob", "host", *scope)
         self.assertIn("volume shop~db.0.data", ok(*migrate, "--until", "sync"))
         if HAS_ADAPTERS:
             ok("us", "rights", "grant", "bob", "agents", "keys")

@@ -153,7 +153,7 @@ class ProjectsTest(ClusterTest):
 
     def test_permissions_follow_the_role_of_the_project(self):
         def user(name, *scope):
-            self.ok("rights", "grant", name, "developer", *scope)
+            self.ok("rights", "grant", name, "developer", "host", *scope)
             self.addCleanup(self.ok, "rights", "revoke", name, *scope)
             return "--token", self.ok("tokens", "make", name).strip()
 

@@ -32,7 +32,7 @@ class ReservedPortsTest(ClusterTest):
         self.assertIn("reserved for VXLAN", self.publish(4789, "udp"))
 
     def test_a_privileged_port_needs_the_right_agents(self):
-        for grant in ("local admin", "ann developer"):
+        for grant in ("local admin", "ann developer host"):
             self.cluster("rights", "grant", *grant.split(), check=True)
         ann = {**os.environ, "CLUSTER_TOKEN": self.cluster("tokens", "make", "ann", check=True).stdout.strip()}
 

@@ -46,8 +46,10 @@ class SocketTest(unittest.TestCase):
         self.assertIn("from afar", ask("logs", task))
         metrics = ask("metrics", by=("--master", f"unix:{directory}/socket"))
         self.assertIn('process="agent-', metrics)
-        # Agents also have a socket.
+        # Agents also have a socket, with their own rights.
         agent = directory_of(daemons["agent-1"])
+        self.assertIn('agent:1 lacks the right "view"', program("status", "--socket", agent).stderr)
+        cluster("rights", "grant", "agent:1", "view", check=True)
         self.assertIn("masters  3 of 3 answer", ask("status", by=("--socket", agent)))
 
     def test_a_relative_path_refers_to_the_callers_directory(self):

@@ -105,10 +105,10 @@ class StreamTest(unittest.TestCase):
             until(lambda: not still_open(), seconds, "the streams end")
         self.assertEqual(still_open(), [])
 
-    def test_streams_end_with_the_token_the_grant_or_open_access(self):
-        ending = self.open_streams("nobody", "")
+    def test_streams_end_with_the_token_or_the_grant(self):
+        ending, kept = {}, self.open_streams("owner", "")
         tokens = {name: self.user(name) for name in ("removed", "ungranted", "kept")}
-        kept = self.open_streams("kept", tokens["kept"])
+        kept |= self.open_streams("kept", tokens["kept"])
         for name in ("removed", "ungranted"):
             ending |= self.open_streams(name, tokens[name])
 
@@ -205,7 +205,7 @@ class StreamTest(unittest.TestCase):
         self.create_app("visible", admin)
 
         until(lambda: b"visible" in stream.data, 20, "the stream continues")
-        self.assertNotIn(b"hidden", stream.data)
+        self.assertNotIn(b"/hidden", stream.data)
 
     def test_logs_and_commands_say_that_their_right_is_lost(self):
         token = self.user("narrow")

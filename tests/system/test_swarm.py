@@ -61,9 +61,9 @@ class SwarmTest(ClusterTest):
     def test_with_permissions_teams_have_their_own_objects(self):
         self.cluster("rights", "grant", "local", "admin", check=True)
         tokens = {}
-        for user, project, rights in ("ann", "a", "developer"), ("bob", "b", "developer"), ("eve", "a", "viewer"):
+        for user, project, rights in ("ann", "a", "developer host"), ("bob", "b", "developer host"), ("eve", "a", "viewer"):
             self.cluster("projects", "create", project, "--role", project)
-            self.cluster("rights", "grant", user, rights, "--project", project, check=True)
+            self.cluster("rights", "grant", user, *rights.split(), "--project", project, check=True)
             tokens[user] = self.cluster("tokens", "make", user, check=True).stdout.strip()
         for token in tokens["ann"], tokens["bob"]:
             self.call("POST", "/networks/create", {"Name": "back", "Driver": "overlay"}, 201, token)
