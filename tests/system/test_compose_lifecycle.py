@@ -274,21 +274,22 @@ class DeadAgentTest(ComposeCase):
             return program("projects", *arguments, "--dir", self.cluster.directory)
 
         def web(version):
-            return str(self.write("dead", {"web": self.script(f"sleep 99{version}", volumes=["./out:/out"])}))
+            return str(self.write("dead", {"web": self.script(f"sleep 99{version}")}))
 
         self.cluster.kill("agent-2")
         data = str(self.write("data", {"db": self.script("sleep 999", volumes=["/v"])}))
         self.deploy(data)
         self.deploy(web(1))
+        self.deploy(self.write("bound", {"web": self.script("sleep 999", volumes=["./out:/out"], stop_grace_period="1s")}))
         self.inside("data~db", "echo row > /v/f")
         self.cluster("up", check=True)
         self.cluster.kill("agent-1")
 
-        for project in "dead", "dead", "data":
+        for project in "dead", "dead", "data", "bound":
             done = projects("stop", project)
             self.assertEqual((1, ""), (done.returncode, done.stdout))
             self.assertRegex(done.stderr, rf"task {project}~\S+ may still run .*\(agent-1\) is unreachable")
-        self.assertIn("a successor on another agent lacks its files", projects("start", "dead").stderr)
+        self.cluster("scale", "bound~web", "1", check=True)
         for done in self.cluster("deploy", web(2)), self.cluster("deploy", web(2), "--remove"):
             self.assertEqual((0, 1), (done.returncode, done.stderr.count("may still run and write")), done.stderr)
         done = projects("remove", "dead")
@@ -296,6 +297,7 @@ class DeadAgentTest(ComposeCase):
         done = self.cluster("deploy", data, "--renew-anon-volumes")
         self.assertNotEqual(0, done.returncode)
         self.assertIn("cannot renew data~db-v", done.stderr)
+        self.assertEqual(["bound~web.1.main.0.1"], [task["id"] for task in self.cluster.tasks("bound~web")])  # No second writer.
 
         self.cluster("up", check=True)
         until(lambda: projects("stop", "data").returncode == 0, 20, "the agent has returned")

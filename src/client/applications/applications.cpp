@@ -49,7 +49,7 @@ Result<void> check_application_ports(const ApplicationSpec& spec) {
   return {};
 }
 
-// The masters replace lost tasks in any case, so a refusal would not prevent an overlap.
+// The masters decide whether such a task is replaced, so a refusal would prevent nothing.
 void warn_of_stranded_tasks(ApplicationRun& run) {
   const auto tasks = find_stranded_tasks(run.client);
   if (!tasks) return;

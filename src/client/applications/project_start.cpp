@@ -62,8 +62,7 @@ class ProjectStart {
     if (!tasks) return;
     for (const TaskInfo& task : *tasks) {
       if (project_.open.contains(plain_service_of_task(task)))
-        project_.result.warnings.push_back(stranded_task_text(task) +
-                                           "; a successor on another agent lacks its files");
+        project_.result.warnings.push_back(stranded_task_text(task));
     }
   }
 

@@ -143,7 +143,7 @@ class ProjectStop {
       const wire::ServiceRow* row = project_.find(name);
       if (row == nullptr || intended_settings(*row).every_agent) continue;
       if (project_.names.empty() || std::ranges::count(project_.names, name) > 0)
-        project_.failures.emplace(name, stranded_task_text(task));
+        project_.failures[name] = stranded_task_text(task);
     }
     return {};
   }

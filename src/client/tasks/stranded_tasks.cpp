@@ -44,7 +44,7 @@ std::string plain_service_of_task(const TaskInfo& task) {
 std::string stranded_task_text(const TaskInfo& task) {
   return fmt::format(
       "task {0} may still run and write to its mounts, because agent {1} ({2}) is unreachable; "
-      "bring that agent back, or use `cluster agents gone {1}` if its machine is destroyed",
+      "bring that agent back, or use `cluster replace-machine {1}` if its machine is destroyed",
       task.id, task.agent, task.hostname);
 }
 
