@@ -115,14 +115,19 @@ class LocalCluster(DockerApiTest):
 
     @needs_curl
     @unittest.skipUnless("4294967295" in Path("/proc/self/uid_map").read_text(), "it needs the machine's root")
+    def admins_header(self) -> str:
+        return "Authorization: Bearer " + self.cluster("tokens", "make", "local", check=True).stdout.strip()
+
     def test_another_user_of_the_machine_cannot_build(self):
-        answer = subprocess.check_output(["curl", "-s", "-X", "POST", self.api.url + "/build"], user=65534, env={})
+        answer = subprocess.check_output(["curl", "-s", "-H", self.admins_header(), "-X", "POST", self.api.url + "/build"],
+                                         user=65534, env={})
         self.assertIn(b"another user", answer)
 
     @needs_curl
     def test_a_container_with_the_owners_user_and_network_cannot_build(self):
         self.transfer("POST", "/images/create?fromSrc=-&repo=curl", curl_archive())
-        path = self.create(f"curl -sS -X POST {self.api.url}/build", {"NetworkMode": "host"}, Image="curl")
+        path = self.create(f"curl -sS -H '{self.admins_header()}' -X POST {self.api.url}/build",
+                           {"NetworkMode": "host"}, Image="curl")
         self.assertIn("in a container", self.output_of(path))
 
     @unittest.skipUnless(shutil.which("buildah"), "it needs buildah")

@@ -35,12 +35,13 @@ bool names_team(const wire::AdminBody& response, const MatrixTeam& team) {
 
 class TwoTeams {
  public:
-  // The pattern limits the grant of alice to jobs of the role team-a.
+  // The pattern limits the grant of alice to jobs of the role team-a. The services have the
+  // machine's network.
   explicit TwoTeams(const std::string& pattern) {
     REQUIRE(node_.ask_when_able(
         "admin", wire::SetGrantRequest{{.principal = "admin", .rights = {"admin"}}}));
     must(wire::SetGrantRequest{
-        {.principal = "alice", .role = "team-a", .job = pattern, .rights = {"developer"}}});
+        {.principal = "alice", .role = "team-a", .job = pattern, .rights = {"developer", "host"}}});
   }
 
   wire::AdminBody send(const std::string& user, const wire::AdminBody& request,

@@ -78,8 +78,13 @@ TEST_CASE("each request needs its right, whoever sends it", "[operator][access]"
   std::set<std::size_t> kinds;
   for (const TableRow& row : request_table()) {
     kinds.insert(row.request.index());
-    for (const std::string& principal : table_principals()) CHECK(may_send(principal, row.request));
+    for (const std::string& principal : table_principals()) {
+      if (principal != "agent") CHECK(may_send(principal, row.request));
+    }
   }
+  // An agent is no owner.
+  CHECK_FALSE(may_send("agent", wire::BeginBackup{}));
+  CHECK_FALSE(may_send("agent", wire::SubmitJobRequest{table_job("back-1")}));
   // A new request needs a row.
   CHECK(kinds.size() + wire::AdminAnswers::names.size() == wire::AdminBodies::size);
 
