@@ -80,6 +80,14 @@ class EcsTest(ClusterTest):
         missing = self.call("DescribeTasks", tasks=["x", "x.1.main.0.1"])["failures"]
         self.assertEqual([one["reason"] for one in missing], ["MISSING"] * 2)
 
+    def test_a_long_queue_is_counted_in_full_and_fails_no_list(self) -> None:
+        self.call("CreateCluster", clusterName="long")
+        self.register("long")
+        queue = self.cluster.submit('name = "queue"\nproject = "long"\narray = "1-30000"\ncpus = 64\nshell = "true"')
+        self.addCleanup(self.cluster, "kill", "--wait", queue)
+        self.assertEqual(self.call("DescribeClusters", clusters=["long"])["clusters"][0]["pendingTasksCount"], 30000)
+        self.assertEqual(self.call("ListTasks", cluster="long")["taskArns"], [])
+
     def test_attributes_are_listed(self):
         target = self.call("ListContainerInstances")["containerInstanceArns"][0]
         disk = {"name": "disk", "value": "ssd", "targetType": "container-instance", "targetId": target}

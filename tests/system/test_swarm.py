@@ -43,6 +43,15 @@ class SwarmTest(ClusterTest):
         self.call("DELETE", "/services/web")
         self.assertNotEqual(self.call("POST", "/services/create", spec_of("web"), 201)["ID"], first["ID"])
 
+    def test_tasks_are_listed_behind_a_long_queue(self) -> None:
+        queue = self.cluster.submit('name = "queue"\ninstances = 10000\ncpus = 64\nshell = "true"')
+        self.addCleanup(self.cluster, "kill", "--wait", queue)
+        wanted = set()
+        for name in ("late", "later"):
+            wanted.add(self.call("POST", "/services/create", spec_of(name), 201)["ID"])
+            self.addCleanup(self.call, "DELETE", "/services/" + name)
+        until(lambda: wanted <= {task["ServiceID"] for task in self.call("GET", "/tasks")}, 20, "both are listed")
+
     def test_node_labels_are_those_of_the_agent(self):
         path = "/nodes/" + self.call("GET", "/nodes")[0]["ID"]
         self.cluster("agents", "label", "agent-1", "a=1", "b=2", check=True)
