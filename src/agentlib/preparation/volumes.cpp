@@ -279,8 +279,10 @@ class VolumePreparation {
     std::vector<std::string> contents;
     const bool is_new = ::lstat(path.c_str(), &info) != 0;
     // A task without an image may have created an external volume, to which no image can write.
-    const bool is_unused =
-        volume.keep && !volume.read_only && image_ != nullptr && !is_new && takes_files_later(path);
+    const bool is_unused = volume.keep && !volume.read_only && image_ != nullptr && !is_new &&
+                           ::geteuid() == 0 && info.st_uid < image_ids().outside &&
+                           takes_files_later(path);
+    const uid_t earlier_owner = info.st_uid;
     if (image_ != nullptr && target != "/" && !has_own_files &&
         (is_new || takes_files_later(path))) {
       contents = LayeredFiles(image_->layers).find_directory(target);
@@ -295,7 +297,7 @@ class VolumePreparation {
     } else if (errno != EEXIST) {
       return system_error("create " + path, errno);
     }
-    if (is_unused && ::lstat(path.c_str(), &info) == 0 && info.st_uid == ::geteuid())
+    if (is_unused && ::lstat(path.c_str(), &info) == 0 && info.st_uid == earlier_owner)
       prepared_.created.push_back(path);
     if (is_new) {  // After a power failure, the masters must not expect a volume that is not there.
       const OwnedFile parent(
