@@ -1,6 +1,7 @@
 """Operators take agents out of service, set the weights of roles, store secrets, and read the audit
 log."""
 import os
+import signal
 import unittest
 
 from harness import Cluster, processes_of, program, until
@@ -40,8 +41,11 @@ class OperatorsTest(unittest.TestCase):
         until(lambda: drained in self.agents_of(late), 60, "it serves again")
 
         self.assertIn("is connected", self.cluster("agents", "gone", drained).stderr)
-        self.cluster.kill(self.agents()[drained]["hostname"])
-        until(lambda: self.cluster("agents", "gone", drained).returncode == 0, 30, "it is disconnected")
+        process = self.cluster.daemons()[self.agents()[drained]["hostname"]]["pid"]
+        os.kill(process, signal.SIGSTOP)
+        until(lambda: self.agents()[drained]["state"] == "unreachable", 60, "it is disconnected")
+        self.cluster("agents", "gone", drained, check=True)
+        os.kill(process, signal.SIGCONT)
         until(lambda: self.agents_of(late) == {other} and len(self.cluster.running(late)) == 4, 60,
               "what it ran runs elsewhere")
         self.assertEqual(self.agents()[drained]["state"], "gone")
