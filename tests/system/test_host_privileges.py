@@ -191,7 +191,7 @@ class HostPrivileges(team_cluster.TeamTest):
 
     def test_a_user_who_loses_the_right_confines_their_service_by_deploying_it_again(self):
         erik = self.invite("erik", "developer", "host", "--role", "lab")
-        path = self.service("earlier", 'role = "lab"\nvolumes = ["kept:kept"]')
+        path = self.service("earlier", 'role = "lab"\nnetwork.mode = "none"\nvolumes = ["kept:kept"]')
         erik("deploy", "--wait", path)
 
         self.admin("rights", "revoke", "erik", "host", "--role", "lab")
