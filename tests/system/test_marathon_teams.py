@@ -92,9 +92,9 @@ class MarathonTeams(team_cluster.TeamTest):
         self.assertEqual(self.call(self.alice, "POST", "/v2/tasks/delete", {"ids": [task["id"]]}), {"tasks": []})
         self.call(self.bob, "DELETE", f"/v2/apps/{task['id'].rpartition('.')[0]}/tasks/{task['id']}?scale=true")
 
-    def check_address(self, user, **fields):
-        self.call(user, "POST", "/v2/apps", app("/site", env={"WORD": "-up"}, **(SERVER | fields)))
-        task = self.healthy_task(user, "/site")
+    def check_address(self, user, name="/site", **fields):
+        self.call(user, "POST", "/v2/apps", app(name, env={"WORD": "-up"}, **(SERVER | fields)))
+        task = self.healthy_task(user, name)
         self.assertIn(task["host"], (ADDRESS, socket.gethostname()))
         until(lambda: page_at(ADDRESS, task["ports"][0]).endswith("-up"), 5, "it answers at its port")
 
@@ -106,7 +106,7 @@ class MarathonTeams(team_cluster.TeamTest):
     def test_the_apps_of_roles_and_unconfined_ones_answer_at_their_ports(self):
         self.check_address(self.rita)
         self.call(self.alice, "POST", "/v2/apps", app("/site", user="root"), status=403)
-        self.check_address(self.admin)
+        self.check_address(self.admin, "/unconfined")
 
     def test_replacing_or_deleting_the_root_spares_other_teams(self):
         names = {self.alice: "/g/web", self.bob: "/g/web", self.rita: "/g/rita", self.rolf: "/g/rolf", self.admin: "/g/own"}
