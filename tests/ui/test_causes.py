@@ -112,6 +112,17 @@ class Causes(unittest.TestCase):
             self.page.find("//dialog[contains(., 'the outputs')]")
         self.assertEqual(self.page.errors(), [])
 
+    def test_an_agent_with_a_needed_volume_offers_to_move_it(self) -> None:
+        self.cluster("deploy", "--wait", "-", input=SHOP.replace('"shop"', '"notes"') % ("exec sleep 1000", "true")
+                     + 'volumes = ["pages:data"]', check=True)
+        self.addCleanup(self.cluster, "kill", "--wait", "notes")
+        self.addCleanup(self.page.open, "about:blank")
+        for button, text in ("Declare gone", "pages of notes"), ("Move volumes", "volume pages"):
+            self.page.open(self.url + "agents/" + self.cluster.json("agents")[0]["id"])
+            self.page.click_text(button)
+            self.page.find(f"//dialog[contains(., '{text}')]")
+        self.assertEqual(self.page.errors(), [])
+
     def test_a_pending_service_says_why_without_a_click(self) -> None:
         self.cluster("deploy", "--force", "-", input='name = "huge"\nkind = "service"\nshell = "true"\ncpus = 5000', check=True)
         self.addCleanup(self.cluster, "kill", "--wait", "huge")
