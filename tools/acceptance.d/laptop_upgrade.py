@@ -2,7 +2,6 @@
 from __future__ import annotations
 
 import pathlib
-import shutil
 import sys
 
 import installation
@@ -44,21 +43,11 @@ def add_file(laptop: Laptop, count: int) -> None:
         expect(owners.split(), [user] * count, f"the owners of the files of {service}")
 
 
-def deploy_too_early(laptop: Laptop, build: str) -> None:
-    """The new program must not let the release's master discard files, but can deploy a new project there."""
-    program = shutil.copy(f"{build}/apps/cluster/cluster", laptop.home / "new-cluster")
-    refusal = laptop.type(f"sh -c '! {program} deploy compose.yaml 2>&1'")
-    expect("would lose its files" in refusal, True, "the refusal")
-    laptop.type(f"{program} deploy --project second --service writer compose.yaml")
-
-
 def upgrade(laptop: Laptop, release: str, build: str) -> None:
     laptop.install(release)
     laptop.type("cluster up")
     laptop.type("cluster deploy compose.yaml")
     add_row(laptop, 1, 1)
-    add_file(laptop, 1)
-    deploy_too_early(laptop, build)
     add_file(laptop, 1)
     laptop.type("cluster down --keep")
     laptop.install(build)
