@@ -111,9 +111,9 @@ class HttpClientsTest(unittest.TestCase):
         token = self.alice("tokens", "make").stdout.strip()
         anonymous = self.connect(self.admin, url, authorities=self.admin.authority)
         self.assertEqual(anonymous.with_token(token).who_am_i(), admin.with_token(token).who_am_i())
-        for client in self.connect(self.alice), admin.with_token(token), admin.with_token(""), anonymous:
+        for client in self.connect(self.alice), admin.with_token(token), admin.with_token(""), anonymous.with_token(""):
             self.assertRaises(self.pure.PermissionDenied, client.set_weight, "team-a", 5)
-        self.assertRaises(self.pure.PermissionDenied, anonymous.jobs)
+        self.assertEqual(anonymous.who_am_i().principal, "local")  # This account runs the masters.
         self.assertRaisesRegex(self.pure.PermissionDenied, "certificate", self.connect(self.admin, url).jobs)
         self.assertRaisesRegex(self.pure.Unsupported, "uses files", admin.back_up_masters, str(self.base / "backup"))
         self.assertRaisesRegex(self.pure.NotFound, "no context 'other'", self.connect, self.admin, context="other")

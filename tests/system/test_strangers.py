@@ -144,7 +144,8 @@ class Strangers(unittest.TestCase):
             if name == "docker":
                 self.assertEqual(status_of(f"{url.rpartition(':')[0]}:{address}/containers/json"), 200)
         self.assertEqual(status_of(url + "/metrics"), 200)
-        self.assertEqual(status_of(url + "/metrics", "-H", "X-Forwarded-For: 192.0.2.1"), 401)
+        for header in "X-Forwarded-For: 192.0.2.1", "Authorization: Bearer mistyped", "Authorization: Bearer owner":
+            self.assertEqual(status_of(url + "/metrics", "-H", header), 401, header)
 
         ports = tcp_listeners()
         self.assertIn(url.partition("//")[2], ports)

@@ -24,7 +24,7 @@ Result<Caller> admit(HttpRequest& request, const AdmissionRules& rules, const Cl
   Caller shown = caller_of(request);
   auto caller = access.identify(shown, now, keys);
   if (!caller && !access.has_grants() && !is_task_token(shown.token)) {
-    if (rules.needs_proof && shown.name.empty()) return caller;
+    if (rules.needs_proof && (shown.name.empty() || has_bearer_token(request))) return caller;
     remove_credentials(request);
     shown.token.clear();
     caller = std::move(shown);

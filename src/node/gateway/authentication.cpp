@@ -103,7 +103,11 @@ Endpoint without_mapping(Endpoint end) {
 void recognize_owner(HttpRequest& request) {
   if (!request.is_own_client || !request.names.empty()) return;
   const std::string token = caller_of(request).token;
-  const bool names_a_user = is_cluster_token(token) && request.has_header("authorization");
+  // A program that passes on its users' tokens must not become the owner through an invalid one.
+  const bool names_a_user =
+      has_bearer_token(request)
+          ? token != forwarded_owner_token || !request.has_header(forwarded_for_header)
+          : is_cluster_token(token) && request.has_header("authorization");
   if (names_a_user || is_passed_on(request, token)) return;
   std::optional<bool>& is_own = *request.is_own_client;
   if (!is_own) {
@@ -135,6 +139,10 @@ Caller caller_of(const HttpRequest& request) {
     if (!is_cluster_token(caller.token)) caller.token.clear();
   }
   return caller;
+}
+
+bool has_bearer_token(const HttpRequest& request) {
+  return credentials(request, "bearer").has_value();
 }
 
 void remove_credentials(HttpRequest& request) {

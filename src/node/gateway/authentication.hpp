@@ -32,6 +32,9 @@ void recognize_owner(HttpRequest&);
 // holder of the client's certificate, the node's owner, or nobody. Nothing is verified yet.
 Caller caller_of(const HttpRequest&);
 
+// True if the client has chosen to send a token, which a password or a cookie need not be.
+bool has_bearer_token(const HttpRequest&);
+
 // Removes what `caller_of` takes for a token.
 void remove_credentials(HttpRequest&);
 
