@@ -103,6 +103,19 @@ class RetriesTest(team_cluster.TeamTest):
         attempts = [row["id"].split(".")[1] for row in self.alice.json("tasks", "--job", job)]
         self.assertEqual([attempts.count(name) for name in ("lock", "work", "unlock")], [2, 3, 3])
 
+    def test_a_retry_after_a_handler_must_name_a_stage(self) -> None:
+        stages = [{"name": "setup", "shell": "true"},
+                  {"name": "work", "after": ["setup"], "shell": "test $CLUSTER_ATTEMPT = 2"},
+                  {"name": "undo", "after": ["work"], "when": "failed", "shell": "true"}]
+        job = self.submit(json.dumps({"name": "undone", "stage": [SMALL | stage for stage in stages]}))
+        self.ended(job)
+        self.assertIn("the handler undo has run", self.alice.refused("retry", job))
+
+        self.alice("retry", job, "--stage", "undo", "--wait")
+
+        attempts = [row["id"].split(".")[1] for row in self.alice.json("tasks", "--job", job)]
+        self.assertEqual([attempts.count(name) for name in ("setup", "work", "undo")], [1, 2, 1])
+
     def test_a_batch_is_held_throttled_and_resumed(self):
         job = self.submit({"name": "paced", "array": "1-4", "running_max": 1, "shell": "exec sleep 600"})
         self.addCleanup(self.alice, "kill", "--wait", job)

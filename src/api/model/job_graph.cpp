@@ -76,8 +76,8 @@ const StageSpec* cleanup_before_retry(const JobRecord& job) {
   std::map<std::string_view, std::size_t> numbers;
   for (std::size_t i = 0; i < kinds.size(); ++i) {
     numbers.emplace(specs[i].name, i);
-    if (kinds[i] == StageKind::cleanup && job.stages[i].began_at != WallTime{})
-      cleanups.push_back(i);
+    // A handler may undo work just as well.
+    if (kinds[i] != StageKind::work && job.stages[i].began_at != WallTime{}) cleanups.push_back(i);
   }
   if (cleanups.empty()) return nullptr;
   StageLinks earlier(kinds.size()), later(kinds.size());

@@ -22,8 +22,9 @@ namespace {
 bool may_run_batch_again(const Call& call, const JobRecord& job, const JobSpec& spec,
                          const std::string& named_stage) {
   if (const StageSpec* cleanup = named_stage.empty() ? cleanup_before_retry(job) : nullptr) {
+    const bool is_cleanup = kind_by_condition(*cleanup) == StageKind::cleanup;
     call.fail(Errc::invalid_argument,
-              "the clean-up " + cleanup->name +
+              (is_cleanup ? "the clean-up " : "the handler ") + cleanup->name +
                   " has run, and may have undone stages that would not run again; name the first "
                   "stage that it has undone with --stage, or --stage " +
                   cleanup->name + " if there is none");
