@@ -124,6 +124,14 @@ std::string loss_of_removal(const ClusterState& state, const VolumeReports& repo
   for (const NeededVolume& volume : needed_volumes(state, agent)) {
     if (!has_twin(state, reports, volume)) lost.insert(volume.name + " of " + volume.user);
   }
+  // Nothing needs the others now, but the next job that names one would find it empty.
+  if (const VolumeReport* report = reports.of(agent); report != nullptr && lost.empty()) {
+    for (const auto& [name, copy] : report->copies) {
+      if (copy.exists && copy.csi.driver.empty() && copy.identity.superseded_by == 0 &&
+          reports.copies_of(name).size() == 1)
+        lost.insert(name);
+    }
+  }
   if (lost.empty()) return find_shared_writer(state, agent);
   return "it has the volume " + *lost.begin() +
          (lost.size() > 1 ? " and " + std::to_string(lost.size() - 1) + " more" : "");

@@ -194,7 +194,8 @@ class DrainTest(VolumeTest):
 
         self.run_ok("submit", "--wait", job("echo >> data/starts"))
         [first] = [row for row in self.cluster.json("volumes") if row["name"] == "tally"]
-        self.run_ok("agents", "deactivate", first["agent"])
+        self.run_ok("agents", "drain", "--wait", "60s", "--keep-volumes", first["agent"])
+        self.assertIn("is still needed: it has the volume", self.cluster("agents", "gone", first["agent"]).stderr)
         waiting = self.run_ok("submit", job("echo >> data/starts")).strip()
         elsewhere = self.run_ok("submit", job("true", f'placement = ["hostname unlike {first["hostname"]}"]')).strip()
 

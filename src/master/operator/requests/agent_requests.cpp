@@ -131,7 +131,7 @@ bool can_remove_agent(const Call& call, const AgentRecord& agent, const Change& 
   const std::string loss =
       master::loss_of_removal(call.state, call.core.volume_reports(), agent.id);
   if (loss.empty()) return true;
-  const std::string remedy = is_connected ? evacuation + " moves its volumes"
+  const std::string remedy = is_connected ? evacuation + " moves the volumes that are in use"
                                           : "if it is lost, `cluster replace-machine " + id +
                                                 "` restores its volumes elsewhere";
   call.fail(reasons::volume_in_use
