@@ -60,7 +60,10 @@ function begin(action, page) {
     preview: action.preview,
     run,
   };
-  if (!action.isHarmless) return void openDialog(confirmation);
+  if (!action.isHarmless) {
+    openDialog(confirmation);
+    return;
+  }
   // If it fails, the dialog says why, and offers to try again.
   run("").catch((error) =>
     openDialog({ ...confirmation, title: "The action failed", text: error.message }),
