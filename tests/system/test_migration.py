@@ -153,9 +153,14 @@ class MigrationTest(TwoClusters):
         ok("eu", "migrate", "mail", "--to", "us", env=token)
         self.assertNotIn("unrelated", ok("us", "secrets"))
 
-    def test_the_plan_refuses_a_target_that_may_miss_data_or_has_no_room(self):
+    def test_a_shared_volume_needs_no_colocation_to_be_found_in_the_target(self):
         self.create("loose", SHARED.replace('colocate = "files"', ""))
-        self.refused("without the volume loose~files", "eu", "migrate", "loose", "--to", "us")
+        ok("eu", "exec", "loose~web", "--", "sh", "-c", "echo eu > f/note")
+        ok("eu", "migrate", "loose", "--to", "us")
+        ok("us", "restart", "--wait", "loose~web")
+        self.assertEqual(ok("us", "exec", "loose~web", "--", "cat", "f/note"), "eu\n")
+
+    def test_the_plan_refuses_a_target_that_has_no_room(self):
         self.create("big", WEB)
         agents = [agent["id"] for agent in rows("us", "agents")]
         for agent in agents:
