@@ -13,19 +13,20 @@ from interfaces import ROOT
 
 PROGRAM = Path(os.environ["CLUSTER_PROGRAM"])
 HAS_ADAPTERS = os.environ.get("CLUSTER_HAS_ADAPTERS") != "0"
+ACCEPTED = (RECORDED.parent / "accepted.txt").read_text().splitlines()
 
 
 class GoldenTest(unittest.TestCase):
     def compare(self, released: Any, current: Any) -> None:
-        accepted = (RECORDED.parent / "accepted.txt").read_text().splitlines()
-        if found := [line for line in differences(released, current) if line not in accepted]:
+        if found := [line for line in differences(released, current) if line not in ACCEPTED]:
             self.fail("\n".join(["differences from the last release (see docs/internals/extending.md):", *found]))
 
 
 class Samples(GoldenTest):
     @staticmethod
     def supported(name: str) -> dict[str, Any]:
-        return {key: value for key, value in load(name).items() if HAS_ADAPTERS or "marathon/" not in key}
+        return {key: value for key, value in load(name).items()
+                if (HAS_ADAPTERS or "marathon/" not in key) and f"{key}: is missing" not in ACCEPTED}
 
     def test_the_same_values_are_encoded_as_before(self) -> None:
         self.compare(self.supported("samples"), samples.values_of(samples.run(os.environ["GOLDEN_WRITE"]), ROOT))
@@ -37,8 +38,8 @@ class Samples(GoldenTest):
 
     def test_a_receipt_of_the_release_recognizes_its_request(self) -> None:
         normalized = {"changeAgent/2", "changeBooking", "changeProject", "changeService", "deploy", "putUploadChunk",
-                      "setSecret", "submitJob"}  # These samples have fields that no receipt covers.
-        requests = [("receipt", name, data) for kind, name, data in samples.unpacked(load("encodings"))
+                      "rerunJob", "setQuota", "setSecret", "submitJob"}  # These samples have fields that no receipt covers.
+        requests = [("receipt", name, data) for kind, name, data in samples.unpacked(self.supported("encodings"))
                     if kind == "admin" and name not in normalized]
         hashed = samples.run(os.environ["GOLDEN_REWRITE"], requests)
         self.assertEqual([name for _, name, _ in set(requests) - set(hashed)], [], "see encode_for_receipt")
