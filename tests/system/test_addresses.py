@@ -38,6 +38,7 @@ class AddressesTest(unittest.TestCase):
         arguments = daemons["agent-1"]["arguments"]
         arguments[arguments.index("--masters") + 1] = daemons[named]["endpoint"]
         directory = pathlib.Path(cluster.directory, "agent-1")
+        cluster("rights", "grant", "agent:1", "admin", check=True)  # Its socket runs a job.
         cluster.kill("agent-1")
         (directory / "known-masters").unlink(missing_ok=True)
 

@@ -5,7 +5,7 @@ import json
 
 import team_cluster
 import three_masters
-from harness import until
+from harness import STRANGER, until
 from three_masters import HOSTS, SUBSCRIBE, app, next_event
 
 
@@ -34,7 +34,7 @@ class Forwarding(three_masters.ThreeMasters):
     def test_nobody_gets_the_permissions_of_the_follower(self):
         weights = [{"role": "denied", "weight": 2}]
         for path, body in ("/v2/apps", app("/denied")), ("/weights", weights):
-            self.assert_status(self.ask(self.follower, path, body), 401)
+            self.assert_status(self.ask(self.follower, path, body, headers=STRANGER), 401)
             self.assert_status(self.ask(self.follower, path, body, user=self.vera), 403)
             self.assert_status(self.ask(self.follower, path, body, user=self.vera, token="for:admin@127.0.0.1"), 401)
             self.assert_status(self.ask(self.follower, path, body, user=self.vera, headers={"Authorization": "Other x"}), 403)

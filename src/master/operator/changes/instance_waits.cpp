@@ -40,6 +40,13 @@ bool is_for_ingress(const ClusterState& state, const Caller& caller,
          registry::AccessControl(state).allows(caller, Right::ingress, {});
 }
 
+bool needs_no_view(const ClusterState& state, const Caller& caller,
+                   const wire::GetInstances& request) {
+  // All services are the owner's then, and so is an agent that answers DNS queries about them.
+  const bool is_owners_agent = state.grants().empty() && is_agent(caller) && !request.routes;
+  return is_owners_agent || is_for_agent(caller, request) || is_for_ingress(state, caller, request);
+}
+
 InstanceWaits::InstanceWaits(const ClusterState& state, Time now, InstanceLimits limits,
                              std::uint64_t term)
     : state_(state),
@@ -173,10 +180,9 @@ std::vector<InstanceAnswer> InstanceWaits::answer_due(Time now, const InstanceSo
 
     const auto key = std::tuple(wait.request.service, wait.request.addressed, wait.request.exposed,
                                 wait.request.routes, wait.request.changes);
-    const registry::CallerRights rights =
-        is_for_agent(wait.caller, wait.request) || is_for_ingress(state_, wait.caller, wait.request)
-            ? registry::CallerRights::everything()
-            : access.rights_of(wait.caller);
+    const registry::CallerRights rights = needs_no_view(state_, wait.caller, wait.request)
+                                              ? registry::CallerRights::everything()
+                                              : access.rights_of(wait.caller);
     const bool is_shared = rights.allows(Right::view, {}) && wait.request.parts == 0;
     if (is_shared && has_changes(wait.request)) {
       table_.refresh(sources);

@@ -36,6 +36,8 @@ bool is_for_agent(const Caller&, const wire::GetInstances&);
 bool is_for_discovery(const ClusterState&, const Caller&, const wire::GetInstances&);
 // True if the request is only for routes, and the caller has the right `ingress`.
 bool is_for_ingress(const ClusterState&, const Caller&, const wire::GetInstances&);
+// True if the caller gets the instances of all services without the right `view`.
+bool needs_no_view(const ClusterState&, const Caller&, const wire::GetInstances&);
 
 class InstanceWaits {
  public:

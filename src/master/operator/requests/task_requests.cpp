@@ -122,9 +122,7 @@ wire::AdminBody answer_task_query(const View& view, const wire::GetTask& request
 }
 
 RequestNeeds needs_for(const Context& context, const wire::GetInstances& get) {
-  if (is_for_agent(context.request.caller, get) ||
-      is_for_ingress(context.state, context.request.caller, get))
-    return {};
+  if (needs_no_view(context.state, context.request.caller, get)) return {};
   // The denial advises the narrower of the two rights that would do.
   if (get.exposed && get.routes && !get.addressed && is_agent(context.request.caller) &&
       !registry::AccessControl(context.state)
