@@ -23,7 +23,7 @@ double memory_mb(pid_t process);  // The resident memory.
 
 class ServedCluster {
  public:
-  // With `use_tls`, the agents and `ask` share the certificate of this name.
+  // With `use_tls`, the agents share the certificate of this name, and `ask` has the owner's.
   static constexpr const char* principal = "agent:bench";
 
   // The state has this many tasks already, spread over all agents.
@@ -72,8 +72,7 @@ class ServedCluster {
   const std::string directory_;
   Runtime runtime_;
   // A user's request must not wait behind the messages of thousands of agents.
-  Runtime users_runtime_ =
-      Runtime::threads({.security = security_for(std::string("cluster:") + principal)});
+  Runtime users_runtime_ = Runtime::threads({.security = security_for("cluster:client:admin")});
   std::vector<Endpoint> endpoints_;
   std::vector<std::unique_ptr<Process>> masters_;
   std::unique_ptr<admin::Client> client_;
