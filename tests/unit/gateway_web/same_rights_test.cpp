@@ -235,6 +235,8 @@ TEST_CASE("HTTP refuses whatever the native protocol refuses, and nothing else",
                                   "rerun with a secret",
                                   "hold",
                                   "hold own",
+                                  "download",  // Only a client that writes the files sends it.
+                                  "download own",
                                   "job search",
                                   "task search",
                                   "task name",
