@@ -24,8 +24,8 @@ void check_parses(std::string command) {
   fill_in(command, "HOST:PORT", "127.0.0.1:1");
   fill_in(command, "NEW", "4");
   fill_in(command, "PLACE", "/backups");
-  const std::set<std::string> local{"create", "doctor", "join",    "leave",  "log",
-                                    "master", "node",   "recover", "restore"};
+  const std::set<std::string> local{"create", "doctor",  "join",    "leave", "log", "master",
+                                    "node",   "recover", "restore", "up",    "down"};
   const std::string words = command.substr(command.find(' ') + 1);
   const bool is_local = local.contains(words.substr(0, words.find(' ')));
   const auto shell = agentlib::Subprocess::start(

@@ -40,6 +40,7 @@ TEST_CASE("a command has each setting unless the table says why not", "[app][set
       offered.insert(option.names.back());
     for (const std::string& own : kind == NodeKind::machine ? of_setup : of_daemon)
       offered.erase(own);
+    if (kind == NodeKind::master) offered.erase("--found-only");  // It ends the command.
     const auto settings = NodeSettings::list(kind);
     for (const NodeSetting& setting : settings) {
       if (setting.why_missing.empty()) listed.insert("--" + setting.name);
