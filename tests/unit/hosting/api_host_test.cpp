@@ -54,8 +54,14 @@ struct OpenRequest {
     port = test::free_port();
     REQUIRE(master->ask_when_able("admin", wire::SetApiRequest{.name = "docker", .port = port}));
     REQUIRE(master->ask("admin", wire::GetStatus()));
+    REQUIRE(
+        master->ask("admin", wire::SetGrantRequest{{.principal = "bob", .rights = {"operator"}}}));
+    const wire::MakeTokenRequest make{
+        .principal = "bob", .groups = {}, .lifetime = 1h, .description = {}};
+    const std::string token = master->ask("admin", make).value().get<wire::TokenAnswer>().token;
     client = v1client::open_tcp({"127.0.0.1", port}, deadline, interrupt).value();
-    REQUIRE(client->send("GET / HTTP/1.1\r\n\r\n", deadline));
+    REQUIRE(
+        client->send("GET / HTTP/1.1\r\nAuthorization: Bearer " + token + "\r\n\r\n", deadline));
     REQUIRE(lent.wait_until(deadline) == std::future_status::ready);
     std::tie(exchange, scope) = lent.get();
   }
@@ -91,8 +97,7 @@ TEST_CASE("records are compared, listed in full and watched", "[hosting]") {
   CHECK(records.list("").value().records.size() == 3);
   CHECK(records.put("c", std::string(record_size_max + 1, '1')).error().code == Errc::too_large);
 
-  REQUIRE(open.master->ask("admin",
-                           wire::SetGrantRequest{{.principal = "admin", .rights = {"admin"}}}));
+  REQUIRE(open.master->ask("admin", wire::RemoveGrantRequest{"bob"}));
   CHECK(records.get("b/1").error().code == Errc::permission);
   CHECK(open.scope->client.jobs().get().error().code == Errc::permission);
 }
