@@ -57,9 +57,9 @@ class Masters {
   Result<Answer> ask(wire::AdminBody question) {
     return admin::expect<Answer>(client_->ask(std::move(question), patience).get());
   }
-  void start_last() {
-    bare_log_.reset();
-    start(masters - 1, RegistryLimits{});
+  void remove_last() {
+    const auto removed = nodes_[0]->log().change_members({RemoveMember{peers_.back().id}}).get();
+    if (!removed) FAIL(removed.error().message());
   }
   Result<wire::Done> submit(const JobSpec& job, Duration timeout) {
     return admin::expect<wire::Done>(client_->ask(wire::SubmitJobRequest{job}, timeout).get());
@@ -184,7 +184,7 @@ TEST_CASE("a new cluster takes no batch before it can keep its results", "[node]
   const auto early = cluster.submit(job, seconds(6));
   REQUIRE_FALSE(early);
   CHECK_THAT(early.error().context, Contains("all its masters have agreed"));
-  cluster.start_last();
+  cluster.remove_last();
 
   REQUIRE(cluster.submit(job, patience));
   const auto stored = cluster.ask<wire::JobAnswer>(wire::GetJob{.job = job.id});

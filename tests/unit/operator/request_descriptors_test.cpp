@@ -41,8 +41,8 @@ TEST_CASE("the leader rejects a request until the state has its format",
       {10, wire::DescribeProject{"shop"}},
       {10, wire::ChangeProjectRequest{.name = "shop"}},
       {11, wire::ChangeProjectRequest{.name = "shop", .change = {.default_resources = "cpus:1"}}},
-      {11, wire::GetHostPrivileges()}};
-  const std::uint32_t format = GENERATE(4U, 8U, 9U, 10U, 11U);
+      {13, wire::NoteDownloadRequest{{.job = JobId("a")}}}};
+  const std::uint32_t format = GENERATE(4U, 8U, 9U, 10U, 11U, 13U);
   for (const auto& row : first_formats) {
     CAPTURE(format, row.first, wire::message_name(row.second));
     ToolWorld world;
