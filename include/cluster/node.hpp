@@ -167,7 +167,7 @@ class Node {
   // specification; the id is set here. The environment gets CLUSTER_PIECE (the number) and
   // CLUSTER_TOKEN, which storage should check. A piece is ready once its task runs, and has failed
   // when the task ends. The task is killed when the piece must stop, and immediately if this
-  // process ends.
+  // process or its lease ends.
   WorkHandlers run_as_tasks(std::function<TaskSpec(const Piece&)> task);
   // Call `Agent::launch` and `Agent::kill` on this node's agent. Without an agent, `launch` fails
   // with `unsupported`.

@@ -1,5 +1,5 @@
-// A version of a service pins the digests of its images, so all of its instances run the same
-// content although tags move. The version's job keeps the names that its user wrote; the digests
+// A batch or a version of a service pins the digests of its images, so all of its tasks run the
+// same content although tags move. The job keeps the names that its user wrote; the digests
 // are added to each task when it is placed.
 #pragma once
 

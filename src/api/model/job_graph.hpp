@@ -30,8 +30,8 @@ inline bool starts_without_lost_inputs(const JobRecord& job, std::uint32_t stage
   return job.is_stopped || job.spec.stages[stage].settings.when == StageCondition::failed;
 }
 
-// Returns a clean-up of an ended batch that may have removed what a retry of its work relies on, or
-// null. Nothing is at risk if no work has succeeded, or if the rest was to follow the clean-up.
+// Returns a clean-up or handler of an ended batch that may have removed what a retry relies on, or
+// null. Nothing is at risk if no work has succeeded, or if the rest was to follow that stage.
 const StageSpec* cleanup_before_retry(const JobRecord&);
 
 // True if the end of this job lets another one begin that comes after it with this condition.
