@@ -4,6 +4,7 @@
 """
 from __future__ import annotations
 
+import contextlib
 import ctypes
 import os
 import pathlib
@@ -172,7 +173,11 @@ class Machines(local_mesos.Servers):
 
 def expect_nothing(directory: str) -> None:
     """Fails if something is left of a removed cluster."""
-    left: list[typing.Any] = [*local_mesos.processes_below(directory), *ip("netns", "list").splitlines()]
-    left += [line for line in ip("-brief", "link").splitlines() if not line.startswith("lo ")]
+    def links() -> list[str]:
+        return [line for line in ip("-brief", "link").splitlines() if not line.startswith("lo ")]
+
+    with contextlib.suppress(local_mesos.Failure):  # The kernel removes a deleted namespace's links in the background.
+        local_mesos.until(lambda: not links(), 10, "the links are gone")
+    left: list[typing.Any] = [*local_mesos.processes_below(directory), *ip("netns", "list").splitlines(), *links()]
     if left or os.path.exists(directory):
         raise local_mesos.Failure(f"the machines have left something in {directory}: {left}")
