@@ -76,7 +76,8 @@ class BatchTest(ClusterTest):
         self.assertEqual(self.cluster.json("job", job)["failed_tasks"][0]["exit"], 1)
 
         os.mkdir(target)
-        retried = self.cluster("retry", "sales", "--wait", timeout=120, check=True)
+        self.assertIn("the handler on-failure has run", self.cluster("retry", "sales").stderr)
+        retried = self.cluster("retry", "sales", "--stage", "publish", "--wait", timeout=120, check=True)
         self.assertEqual(retried.stdout.strip(), job)
         self.assertEqual(self.read(f"{target}/report.txt"), "5050\n" * 3)
         self.assertEqual(self.stages(job)["on-failure"]["outcome"], "skipped")
