@@ -36,7 +36,12 @@ Op<ClusterMetrics> collect_metrics(Call call) {
     const auto agents = co_await call.ask<wire::AgentRows>(wire::GetAgents());
     if (!agents) co_return agents.error();
     for (const wire::AgentRow& row : agents->rows) {
-      if (!row.connected) continue;
+      if (row.record.state == AgentRecord::State::gone) continue;
+      if (!row.connected) {
+        result.warnings.push_back("agent-" + row.record.id.value() +
+                                  " is left out: it is not connected");
+        continue;
+      }
       const admin::AgentTarget agent{.id = row.record.id, .endpoint = row.record.endpoint};
       pending.push_back({"agent-" + agent.id.value(),
                          call.ask_agent<wire::MetricsAnswer>(agent, wire::GetMetrics(), timeout)});
