@@ -431,7 +431,9 @@ void Driver::note_founding(const Configuration& members) {
   has_noted_founding_ = true;
   const FoundingNote note{options_.directory, options_.founding_note_directory, identity().cluster,
                           identity().member};
-  runner_.host().post_background([note, log = runner_.log()] {
+  const bool has_real_directory = !note.directory.empty() && runner_.host().disks() == nullptr;
+  runner_.host().post_background([note, has_real_directory, log = runner_.log()] {
+    if (!has_real_directory) return;
     if (const auto written = note.write(); !written) {
       log.warning("cannot note its founding; start it without the founders' list", "why",
                   written.error().context);
