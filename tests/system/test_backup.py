@@ -363,7 +363,8 @@ class BackupTest(unittest.TestCase):
         master.start()
         ask(endpoint, "status", "--wait", f"{60 * SLOWNESS:.0f}s")
         self.assertEqual({row["id"]: row["state"] for row in ask(endpoint, "jobs")}, jobs)
-        metrics = program("metrics", "--master", endpoint, "--insecure", check=True).stdout
+        metrics = until(lambda: (done := program("metrics", "--master", endpoint, "--insecure")).returncode == 0 and done.stdout,
+                        60, "the agent has reconnected")
         self.assertRegex(metrics, r"cluster_registry_restores_total\{[^}]*\} 1\n")
 
         backup = f"{base}/backup"

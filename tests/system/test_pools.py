@@ -67,6 +67,7 @@ class Pools(unittest.TestCase):
         events = self.cluster("events", "--kind", "pool", check=True).stdout
         for text in ("none left", "of type small was created", "was deleted"):
             self.assertIn(text, events)
+        until(lambda: self.cluster("metrics").returncode == 0, 30, "the deleted machine's agent is gone")
         self.assertIn('cluster_pool_cost_per_hour{pool="b"', self.cluster("metrics", check=True).stdout)
         self.set("c", "true", check=False)
         self.assertRegex(self.cluster("doctor").stdout, "Pool c has a problem: .*provider true is not installed")
