@@ -2,7 +2,7 @@
 // while the file that SYNC_FAULT names exists. Nothing is written then, as on a disk that is gone.
 // The file's first letter selects the fault: r: EROFS, like a file system that became read-only; s:
 // syncs do not return until the file is gone; l: syncs succeed, but no file can be locked, as on
-// some network file systems; any other letter or none: EIO.
+// some network file systems; b: EIO, but only for backup files; any other letter or none: EIO.
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <sys/file.h>
@@ -11,6 +11,8 @@
 
 #include <cerrno>
 #include <cstdlib>
+#include <filesystem>
+#include <string>
 
 namespace {
 
@@ -25,12 +27,19 @@ char fault_kind() {
   return kind;
 }
 
+bool is_backup(int file) {
+  std::error_code ignored;
+  const auto path = std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(file), ignored);
+  return path.filename().string().find(".backup") != std::string::npos;
+}
+
 // Returns the error for a sync. 0: continue normally.
-int fault() {
+int fault(int file) {
   for (;;) {
     switch (fault_kind()) {
       case 0:
       case 'l': return 0;
+      case 'b': return is_backup(file) ? EIO : 0;
       case 'r': return EROFS;
       case 's': ::usleep(10'000); break;  // poll
       default: return EIO;
@@ -39,7 +48,7 @@ int fault() {
 }
 
 int sync_by(const char* name, int file) {
-  if (int code = fault(); code != 0) {
+  if (int code = fault(file); code != 0) {
     errno = code;
     return -1;
   }
@@ -48,7 +57,7 @@ int sync_by(const char* name, int file) {
 
 ssize_t write_by(const char* name, int file, const iovec* parts, int count, off_t offset,
                  int flags) {
-  int code = (flags & RWF_DSYNC) != 0 ? fault() : 0;
+  int code = (flags & RWF_DSYNC) != 0 ? fault(file) : 0;
   if (code != 0) {
     errno = code;
     return -1;

@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 from harness import (PROGRAM, SLOWNESS, Cluster, Submitter, free_ports, kill_all, processes_of,
                      program, until)
@@ -38,7 +39,7 @@ class Master:
 
 
 def ask(endpoint, command, *arguments):
-    return json.loads(program(command, "--json", "--master", endpoint, "--insecure", "--timeout",
+    return json.loads(program(*command.split(), "--json", "--master", endpoint, "--insecure", "--timeout",
                               f"{30 * SLOWNESS:.0f}s", *arguments, check=True,
                               timeout=60).stdout)
 
@@ -374,6 +375,38 @@ class BackupTest(unittest.TestCase):
         # The agents know the old address, and join the new cluster when it listens there.
         made_endpoint, _ = self.restored(base, backup)
         self.assertEqual({row["id"]: row["state"] for row in ask(made_endpoint, "jobs")}, jobs)
+
+    def test_older_backups_of_a_master_stay_until_a_new_one_is_on_the_disk(self):
+        base = self.folder()
+        endpoint = f"127.0.0.1:{free_ports(1)[0]}"
+        master = self.start(base, "master", "--id", "1", "--members", f"1={endpoint}", "--cluster-id", "c0ffee", "--dir", f"{base}/m")
+        ask(endpoint, "status", "--wait", f"{60 * SLOWNESS:.0f}s")
+        ask(endpoint, "kv put", "key", "value")
+        master.kill()
+        folder, fault = Path(base, "m/backups"), Path(base, "fault")
+        shutil.rmtree(folder, ignore_errors=True)
+        folder.mkdir()
+        old = [folder / f"auto-{0xc0ffee:016x}-{day}.backup" for day in range(9)]
+        for day, file in enumerate(old):
+            file.write_text("old")
+            os.utime(file, (day * 86400, day * 86400))
+        fault.write_text("b")
+        library = Path(os.environ["CLUSTER_SYNC_FAULT"])
+        with mock.patch.dict(os.environ, LD_PRELOAD=library.name, LD_LIBRARY_PATH=str(library.parent), SYNC_FAULT=str(fault)):
+            master.start()
+        ask(endpoint, "status", "--wait", f"{60 * SLOWNESS:.0f}s")
+        until(lambda: "Input/output error" in ask(endpoint, "backup-schedule")["problem"], 60, "the backup fails")
+        master.kill()
+        self.assertEqual(sorted(folder.glob("*.backup")), old)
+
+        master.start()
+        ask(endpoint, "status", "--wait", f"{60 * SLOWNESS:.0f}s")
+        until(lambda: not old[1].exists() and not old[0].exists(), 60, "the oldest backups are removed")
+        [new] = set(folder.iterdir()) - set(old)
+        self.assertEqual(set(folder.iterdir()), {new, *old[2:]})
+        master.kill()
+        made_endpoint, _ = self.restored(base, str(new))
+        self.assertEqual(ask(made_endpoint, "kv get", "key")["value"], "value")
 
 
 if __name__ == "__main__":
