@@ -217,8 +217,8 @@ class Log {
   static Result<Log> found(Runtime&, LogOptions);
   // Creates a log from a backup, in an empty directory and with this replica as its only member.
   // It needs `listen`, or its own endpoint in `members`; `cluster` defaults to the backup's, and
-  // `self` to 1. A `DurableState` must be new, and is restored on this thread. An interrupted call
-  // can be repeated; after a complete one it fails with `already_exists`.
+  // `self` to 1, or to an unused id if 1 was removed. A `DurableState` must be new, and is restored
+  // on this thread. An interrupted call can be repeated; a complete one gives `already_exists`.
   static Result<Log> restore(Runtime&, const std::string& path, LogOptions);
   // Opens a log that has lost its quorum for good, with this replica as its only member. Entries
   // that this replica lacks are lost. Its ids stay, and `members` or `listen` may name a new

@@ -92,8 +92,8 @@ struct NodeOptions {
   Duration agent_gone_after{};
   // Interval of pings to agents; 0: a fifth of `agent_timeout`, at most a second.
   Duration ping_interval{};
-  // How often the members compare their states if something has changed; 0: never. A member whose
-  // state differs from that of the others stops.
+  // How often the members compare their states if something has changed; 0: only in a new cluster.
+  // A member whose state differs from that of the others stops.
   Duration digest_interval = std::chrono::seconds(60);
   // Offers that a framework keeps for longer are rescinded; 0: never, but 20 s among teams.
   Duration offer_timeout{};

@@ -127,8 +127,8 @@ struct VolumeMount {
   // In bytes. For `tmpfs`, 0 means half of the task's memory. That of a `persistent` volume counts
   // towards the task's `disk`; 0: no limit.
   std::uint64_t size_max = 0;
-  // For `persistent`: several tasks may write at the same time. Otherwise a new version of a
-  // service starts only after the instances of the old one have ended.
+  // For `persistent` and `host`: several tasks may write at the same time. Otherwise a new version
+  // of a service starts only after the instances of the old one have ended.
   bool shared = false;
   ExternalVolume csi{};  // For `persistent`.
   // For `host`: files have the same owners in the task's image as on the machine, as in Docker.
@@ -453,7 +453,7 @@ struct TaskSettings {
   // SIGTERM after this time, so that clients can turn to others.
   Duration stop_delay{};
   // How long the task may go on while the masters cannot reach its agent. After that it counts as
-  // lost. 0: it counts as lost at once.
+  // lost. 0: at once, unless it writes to a bind mount or a service's volume that is not `shared`.
   Duration unreachable_max{};
   // The signal that asks the task to end: "SIGQUIT". Empty: the image's, or SIGTERM.
   std::string stop_signal{};

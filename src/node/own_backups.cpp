@@ -101,7 +101,7 @@ OwnBackups::OwnBackups(MasterSurroundings& surroundings, const std::string& dire
       logger_(parts_.host.logger().with_part("backups")),
       directory_(std::filesystem::path(own_backups_in(directory)).parent_path()),
       alarm_(parts_.host.make_alarm([this] { begin(); })) {
-  // Those of the cluster before a recovery do not count.
+  // Backups from before a recovery have another cluster id, and do not count.
   const std::string own = "/" + (own_backup_prefix + to_hex(replog::cluster_of(parts_.log))) + "-";
   const WallTime now = parts_.host.wall_now();
   const auto latest = std::ranges::find_if(found, [&](const OwnBackup& one) {

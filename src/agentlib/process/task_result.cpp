@@ -110,7 +110,7 @@ class OutputSealer {
     if (!syncs_all_) unsynced_.push_back(std::move(file));
   }
 
-  // What cannot be opened is not copied either: that fails the reader.
+  // A file that cannot be opened is not copied either, which fails the reader.
   void add(OwnedFile file, const std::string& path, unsigned depth) {
     struct stat info {};
     if (!file && errno != EACCES) error_ = errno;

@@ -91,8 +91,8 @@ struct ServiceVolumes {
 bool is_lone(const VolumeMount&);
 // Returns the names of those `volumes_of` the instance whose files are on the agent's own disk.
 std::vector<std::string> local_volumes_of(const JobSpec& job, std::uint32_t instance);
-// Returns the names of such volumes on agents that an instance of a service uses. Empty: it may run
-// anywhere. `job` is of any kind.
+// Returns the names of such volumes on agents that an instance of a service uses. Its other volumes
+// may bind it to an agent too. `job` is of any kind.
 std::vector<std::string> volumes_of(const JobSpec& job, std::uint32_t instance);
 
 // Returns the mounts of one instance's task. In an ordered service "data" becomes "db.1.data", and

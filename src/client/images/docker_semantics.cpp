@@ -214,7 +214,7 @@ class DockerfileRewriter {
     return {};
   }
 
-  // What a step writes to its mount is discarded, so no other step may see that copy.
+  // The writes of a step to its mount are discarded, so no other step may see that copy.
   Result<Copy> copy_for_mount(const BuildContext& context, const std::string& from,
                               const BindMount& mount) {
     const auto known = shared_copies_.find({from, mount.source});

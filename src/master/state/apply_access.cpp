@@ -11,7 +11,7 @@
 
 namespace cluster {
 
-// Those who could use the whole cluster before format 13 keep what they could do.
+// Identities that could use the whole cluster before format 13 keep their rights.
 void RegistryApply::upgrade_permissions() {
   if (tables_.grants.empty()) {
     if (tables_.documents.contains(registry::earlier_owners_document)) return;

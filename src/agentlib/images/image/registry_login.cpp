@@ -24,7 +24,7 @@ ImageUser user_of_image(const ImageName& name, std::string_view secret, std::str
     user.finds =
         logins.cluster_has_logins ? ImageUser::Finds::only_open : ImageUser::Finds::not_closed;
   } else {
-    // Those for another registry count too, because that may be a mirror.
+    // Logins for another registry count too, because that may be a mirror.
     user.has_cluster_logins = name.is_remote() && has_logins(secret);
   }
   return user;
