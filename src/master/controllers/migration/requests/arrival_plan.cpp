@@ -76,12 +76,6 @@ class ArrivalPlanner {
     }
     if (report->problems.empty()) report = simulate(volumes);
     if (!report) return report;
-    for (const MigratedVolume& volume : volumes) {
-      if (!may_be_missed(volume)) continue;
-      report->risks.push_back(volume.bindings.front().name +
-                              " may start on an agent without the volume " + volume.name +
-                              ", which `colocate` would prevent");
-    }
     report->contents.volumes = std::move(volumes);
     return report;
   }
@@ -202,18 +196,6 @@ class ArrivalPlanner {
     if (jobs::is_spot(*agent) && std::ranges::none_of(workloads_, mounts_it)) return false;
     return std::ranges::all_of(
         workloads_, [&](const Workload& one) { return !mounts_it(one) || can_run(id, one.job); });
-  }
-
-  // True if nothing ties the volume's tasks to it, and they can run on an agent that lacks it.
-  bool may_be_missed(const MigratedVolume& volume) const {
-    const auto is_mount = [](const VolumeBinding& one) {
-      return one.kind == VolumeBinding::Kind::mount;
-    };
-    const auto lacks_it = [&](const AgentId& id) {
-      return can_store(id, volume) && !taken_.contains({id.value(), volume.name});
-    };
-    return !volume.bindings.empty() && std::ranges::all_of(volume.bindings, is_mount) &&
-           std::ranges::any_of(live_.agents, lacks_it);
   }
 
   // Returns the agents that the set could go to, the best first.
