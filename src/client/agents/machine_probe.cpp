@@ -1,10 +1,10 @@
 #include "client/agents/machine_probe.hpp"
 
 #include <algorithm>
+#include <cstdint>
+#include <optional>
 #include <string>
 
-#include "api/wire/search_messages.hpp"
-#include "client/tasks/task_finder.hpp"
 #include "cluster/text.hpp"
 #include "runtime/net/port_probe.hpp"
 
@@ -13,29 +13,24 @@ namespace {
 
 using net::PortAnswer;
 
-constexpr std::size_t probed_tasks_max = 16;
-
-// Returns a task of the agent that accepts connections; empty if there is none.
-Result<std::string> find_answering_task(const Call& call, const AgentRecord& agent) {
-  const auto tasks = select_tasks(call, wire::SearchTasks{.ended = false}).get();
-  if (!tasks) return tasks.error();
-  std::size_t probed = 0;
-  for (const wire::TaskRow& task : tasks->rows) {
-    const auto value = task.resources.values().find("ports");
-    if (task.agent != agent.id || value == task.resources.values().end()) continue;
-    const auto* ports = std::get_if<Ranges>(&value->second);
-    if (ports == nullptr || ports->empty() || ++probed > probed_tasks_max) continue;
-    const auto port = static_cast<std::uint16_t>(ports->front().first);
-    if (net::probe_port({agent.endpoint.host, port}) == PortAnswer::accepted)
-      return task.key.task.value();
+// Returns a port of the agent's tasks that accepts connections.
+std::optional<Endpoint> find_open_task_port(const wire::AgentRow& agent) {
+  const auto value = agent.used.values().find("ports");
+  if (value == agent.used.values().end()) return std::nullopt;
+  const auto* ports = std::get_if<Ranges>(&value->second);
+  if (ports == nullptr) return std::nullopt;
+  for (const Interval& range : *ports) {
+    for (auto port = range.first; port < range.end && port <= UINT16_MAX; ++port) {
+      const Endpoint place{agent.record.endpoint.host, static_cast<std::uint16_t>(port)};
+      if (net::probe_port(place) == PortAnswer::accepted) return place;
+    }
   }
-  return std::string();
+  return std::nullopt;
 }
 
 }  // namespace
 
-Result<void> check_machine_is_off(const Call& call, const wire::AgentRows& agents,
-                                  const std::string& id) {
+Result<void> check_machine_is_off(const wire::AgentRows& agents, const std::string& id) {
   const auto row = std::ranges::find(agents.rows, AgentId(id),
                                      [](const wire::AgentRow& one) { return one.record.id; });
   if (row == agents.rows.end()) return {};
@@ -52,10 +47,9 @@ Result<void> check_machine_is_off(const Call& call, const wire::AgentRows& agent
   if (answer == PortAnswer::none) return {};
   std::string sign = "its kernel answers at " + to_string(agent.endpoint);
   if (answer == PortAnswer::refused && shares_host) {
-    const auto task = find_answering_task(call, agent);
-    if (!task) return task.error();
-    if (task->empty()) return {};
-    sign = "its task " + *task + " accepts connections";
+    const auto port = find_open_task_port(*row);
+    if (!port) return {};
+    sign = "a task of it accepts connections at " + to_string(*port);
   }
   return Error{Errc::failed,
                agent.hostname + " is not lost: " + sign +

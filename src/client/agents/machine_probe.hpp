@@ -2,12 +2,12 @@
 #pragma once
 
 #include "api/wire/resource_messages.hpp"
-#include "client/call.hpp"
+#include "cluster/result.hpp"
 
 namespace cluster::calls {
 
 // Fails if the machine's kernel or one of its tasks answers, unless the agent is fenced or gone.
-// It blocks for a few seconds at most.
-Result<void> check_machine_is_off(const Call&, const wire::AgentRows&, const std::string& agent);
+// It blocks for a few seconds for each port that drops connections.
+Result<void> check_machine_is_off(const wire::AgentRows&, const std::string& agent);
 
 }  // namespace cluster::calls

@@ -144,7 +144,7 @@ class MachineReplacer {
   Result<void> check_silence() {
     const auto agents = call_.ask<wire::AgentRows>(wire::GetAgents()).get();
     if (!agents) return agents.error();
-    auto is_off = check_machine_is_off(call_, *agents, plan_.agent);
+    auto is_off = check_machine_is_off(*agents, plan_.agent);
     if (is_off || !options_.dry_run) return is_off;
     warnings_.push_back(is_off.error().context);
     return {};

@@ -224,8 +224,7 @@ Result<void> recover_work(const std::string& name, const RecoverVolumeOptions& g
     if (options.dry_run || !options.new_name.empty() || is_on_connected_agent(one, *agents) ||
         !probed.insert(one.agent).second)
       continue;
-    if (auto is_off = check_machine_is_off(context.call, *agents, one.agent); !is_off)
-      return is_off;
+    if (auto is_off = check_machine_is_off(*agents, one.agent); !is_off) return is_off;
   }
   // Older leaders restore each instance alone.
   if (!*is_staged && options.replicas == ReplicaRestore::alone)
