@@ -125,7 +125,7 @@ class LostVolumePlanner {
     if (skipped.empty() && pick.skipped != nullptr) skipped = obstacle_of(*pick.skipped);
     if (pick.usable != nullptr) return take_backup(*pick.usable, std::move(skipped));
     plan_.action = LostVolumeAction::give_up;
-    if (is_named_empty() || volume_.policy.disabled) return;
+    if (is_named_empty()) return;
     if (!skipped.empty())
       return refuse(skipped +
                     ("; --allow-empty-for " + shell_word(volume_.name) + " gives its data up"));

@@ -53,8 +53,7 @@ MachineReplacement ReplacementRules::plan() const {
                                 volume.row.name + " --id " + volume.row.id +
                                 " --force --replicas alone` goes back to its backup");
     }
-    if (volume.info.action == LostVolumeAction::give_up && volume.info.problem.empty() &&
-        !volume.row.policy.disabled)
+    if (volume.info.action == LostVolumeAction::give_up && volume.info.problem.empty())
       result.warnings.push_back("the volume " + volume.row.name +
                                 " has no usable backup, so it starts empty");
   }

@@ -122,7 +122,7 @@ TEST_CASE_METHOD(AdvisedCluster, "the advised replacement carries the loss that 
   SECTION("the volume needs none") {
     volume.points.clear();
     volume.policy.disabled = true;
-    options = {};
+    options = {.allow_empty_for = {"db.0.data"}};
   }
   SECTION("no agent has room") {
     volume.lacks_restore_room = true;

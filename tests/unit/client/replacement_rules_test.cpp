@@ -133,8 +133,9 @@ TEST_CASE("a replacement checks all volumes first, and carries the loss of its p
   CHECK(scene.restores.empty());
 
   cache.policy.disabled = true;
+  CHECK(scene.run() == "no_backup");
   scene.unfenced_rounds = 3;
-  CHECK(scene.run() == "done");
+  CHECK(scene.run({.allow_empty = true}) == "done");
 
   CHECK(scene.is_removed);
   REQUIRE(scene.restores.size() == 1);

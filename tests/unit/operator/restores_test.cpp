@@ -196,14 +196,18 @@ TEST_CASE_METHOD(RestoreWorld, "an older backup is restored only on request", "[
   CHECK(try_plan().empty());
 }
 
-TEST_CASE("only named volumes and those that need no backup start empty", "[restores]") {
+TEST_CASE("only named volumes start empty, even if their backups are disabled", "[restores]") {
   RestoreWorld world(1, {RestoreWorld::mount("data"), RestoreWorld::mount("logs"),
                          RestoreWorld::mount("cache", {.disabled = true})});
-  world.wish.allow_empty_for = {"other"};
+  world.wish.allow_empty_for = {"other", "db.0.cache"};
   CHECK(world.try_plan() == "no_backup");
   CHECK(world.error.reason.value("volume") == "db.0.logs");
 
   world.wish.allow_empty_for = {"db.0.logs"};
+  CHECK(world.try_plan() == "no_backup");
+  CHECK(world.error.reason.value("volume") == "db.0.cache");
+
+  world.wish.allow_empty_for = {"db.0.logs", "db.0.cache"};
   world.begin();
   CHECK(world.run().step == RestoreStep::done);
   CHECK(world.home(0, "cache").origin == VolumeOrigin::empty);

@@ -204,7 +204,7 @@ class RecoveryPlanner {
     const bool needs_none =
         policy_of(state_, uses_of(state_, volume, plan_.role)).settings.disabled;
     const bool is_lost = part.from == wish_.lost;
-    if (!needs_none && !(has_none && is_lost && request_.allow_empty) &&
+    if (!(has_none && is_lost && request_.allow_empty) &&
         std::ranges::count(request_.allow_empty_for, volume) == 0) {
       if (!has_none) return error;
       return reasons::no_backup
