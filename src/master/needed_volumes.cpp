@@ -118,6 +118,41 @@ std::vector<NeededVolume> needed_volumes(const ClusterState& state, const AgentI
   return needed;
 }
 
+std::vector<NeededVolume> recorded_volumes(const ClusterState& state, const VolumeReports& reports,
+                                           const AgentId& only) {
+  std::vector<NeededVolume> all;
+  const auto add = [&](NeededVolume volume) {
+    const AgentRecord* agent = state.find(volume.agent);
+    if (agent == nullptr || agent->state == AgentRecord::State::gone || (only && only != agent->id))
+      return;
+    const auto copies = reports.known_copies_of(volume.name);
+    const auto copy = copies.find(volume.agent);
+    const bool has_data = copy == copies.end()
+                              ? reports.of(volume.agent) == nullptr
+                              : copy->second->exists && copy->second->identity.superseded_by == 0;
+    if (has_data && !has_twin(state, reports, volume)) all.push_back(std::move(volume));
+  };
+  std::set<std::string> of_services;  // The service's record decides where these are.
+  for (const auto& volumes : documents::volumes.all(state)) {
+    const bool exists = documents::services.find(state, volumes.key()).exists();
+    for (const VolumeHome& home : volumes->homes) {
+      if (exists) of_services.insert(home.volume);
+      if (home.csi.driver.empty())
+        add({home.volume, AgentId(home.agent), volumes.key(), home.role});
+    }
+  }
+  for (const auto& page : documents::colocations.all(state)) {
+    for (const auto& [name, agent] : page->volumes) {
+      if (!of_services.contains(name)) add({.name = name, .agent = AgentId(agent)});
+    }
+    for (const auto& [name, place] : page->followed) {
+      if (!of_services.contains(name))
+        add({.name = name, .agent = AgentId(place.agent), .role = place.role});
+    }
+  }
+  return all;
+}
+
 std::string loss_of_removal(const ClusterState& state, const VolumeReports& reports,
                             const AgentId& agent) {
   std::set<std::string> lost;
@@ -125,11 +160,15 @@ std::string loss_of_removal(const ClusterState& state, const VolumeReports& repo
     if (!has_twin(state, reports, volume)) lost.insert(volume.name + " of " + volume.user);
   }
   // Nothing needs the others now, but the next job that names one would find it empty.
-  if (const VolumeReport* report = reports.of(agent); report != nullptr && lost.empty()) {
-    for (const auto& [name, copy] : report->copies) {
-      if (copy.exists && copy.csi.driver.empty() && copy.identity.superseded_by == 0 &&
-          reports.copies_of(name).size() == 1)
-        lost.insert(name);
+  if (lost.empty()) {
+    for (const NeededVolume& volume : recorded_volumes(state, reports, agent))
+      lost.insert(volume.name);
+    if (const VolumeReport* report = reports.of(agent)) {
+      for (const auto& [name, copy] : report->copies) {
+        if (copy.exists && copy.csi.driver.empty() && copy.identity.superseded_by == 0 &&
+            reports.copies_of(name).size() == 1)
+          lost.insert(name);
+      }
     }
   }
   if (lost.empty()) return find_shared_writer(state, agent);

@@ -21,6 +21,11 @@ struct NeededVolume {
 // Without `only`, it returns those of all agents.
 std::vector<NeededVolume> needed_volumes(const ClusterState&, const AgentId& only = {});
 
+// Returns the local volumes whose agent the state records, even if no work needs them now. Those
+// that are stale or missing, or of which another agent reports the same copy, are left out.
+std::vector<NeededVolume> recorded_volumes(const ClusterState&, const VolumeReports&,
+                                           const AgentId& only = {});
+
 // Says what would start empty or get a second writer if the agent were declared gone; empty if
 // nothing would. A volume does not count if a connected agent reports the same copy.
 std::string loss_of_removal(const ClusterState&, const VolumeReports&, const AgentId&);

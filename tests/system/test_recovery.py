@@ -260,6 +260,45 @@ class Recovery(Machines):
         self.assertNotIn("worker", self.call("doctor").stdout)
         self.assertEqual(sorted(self.agents().values()), ["gone", "registered"])
 
+    def test_a_machine_is_not_replaced_while_any_port_of_its_tasks_answers(self) -> None:
+        self.join("b", "agent")
+        self.ok("agents", "deactivate", "a")
+        server = ("import os, signal, socket; s = socket.create_server(('127.0.0.1', int(os.environ['PORT1']))); "
+                  "print(os.getpid(), flush=True); signal.pause()")
+        job = {"name": "server", "kind": "service", "command": ["python3", "-c", server], "unreachable_max": "1h",
+               "network": {"mode": "host", "ports": [{"name": "idle"}, {"name": "open"}]}}
+        (self.base / "server.json").write_text(json.dumps(job))
+        self.ok("submit", "server.json")
+        process = int(until(lambda: re.search(r"\b\d+$", self.call("logs", "server").stdout), 30, "it listens")[0])
+        self.kill("b")
+
+        self.refused("accepts connections", "replace-machine", "b")
+        os.kill(process, signal.SIGKILL)
+        until(lambda: not alive(process), 20, "it has ended")
+        self.ok("replace-machine", "b")
+
+    def test_an_absent_machine_keeps_volumes_that_nothing_uses_until_they_are_given_up(self) -> None:
+        self.join("b", "agent")
+        self.ok("agents", "deactivate", "a")
+        self.ok("run", "--volume", "notes:v", "--", "sh", "-c", "echo old >v/note")
+        self.ok("agents", "reactivate", "a")
+        self.kill("b")
+        until(lambda: "unreachable" in self.agents().values(), 30, "b is lost")
+
+        self.refused("has the volume notes", "agents", "gone", "b")
+        self.refused("no backup of notes", "replace-machine", "b")
+        self.ok("replace-machine", "b", "--allow-empty-for", "notes")
+
+        self.ok("run", "--volume", "notes:v", "--", "sh", "-c", "echo new >>v/note")
+        until(lambda: "revoked" in self.ok("identities"), 20, "the key of b is revoked")
+        self.join_again("b", "agent")
+        until(lambda: [row["name"] for row in json.loads(self.call("volumes", "--json").stdout or "[]")] == ["notes"] * 2,
+              30, "both copies are listed")
+        read = ("run", "--volume", "notes:v", "--", "cat", "v/note")
+        self.assertEqual(self.ok(*read), "new")
+        self.ok("volumes", "remove", "notes", "--agent", "a")
+        self.assertEqual(self.ok(*read), "old")
+
     def test_a_host_name_in_use_is_reported(self) -> None:
         first, second = (self.start(name, "join", self.ok("join-tokens", "create"), "--dir", name, *LOCAL)
                          for name in "bc")

@@ -175,12 +175,12 @@ void add_silent_groups(const BackupFacts& facts, std::map<std::string, VolumeBac
   }
 }
 
-// Adds the other volumes that work waits for, so that no replacement gives them up unnoticed.
-void add_silent_needed(const BackupFacts& facts, const std::vector<master::NeededVolume>& needed,
+// Adds the other volumes of absent agents, so that no replacement gives them up unnoticed.
+void add_silent_others(const BackupFacts& facts, const std::vector<master::NeededVolume>& volumes,
                        std::map<std::string, VolumeBackupHistory>& all) {
   std::set<std::pair<std::string, std::string>> known;
   for (const auto& [key, history] : all) known.emplace(history.volume, history.agent);
-  for (const master::NeededVolume& one : needed) {
+  for (const master::NeededVolume& one : volumes) {
     if (one.has_instance || facts.reports.of(one.agent) != nullptr ||
         known.contains({one.name, one.agent.value()}))
       continue;
@@ -215,7 +215,8 @@ std::vector<ListedVolume> list_protection(const BackupFacts& facts) {
   }
   add_silent_homes(facts, all);
   add_silent_groups(facts, all);
-  add_silent_needed(facts, needed, all);
+  add_silent_others(facts, needed, all);
+  add_silent_others(facts, master::recorded_volumes(facts.state, facts.reports), all);
   std::vector<ListedVolume> rows;
   rows.reserve(all.size());
   const RestoreRooms rooms = restore_rooms_of(facts);
