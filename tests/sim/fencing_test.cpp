@@ -19,7 +19,7 @@ struct FencedCluster {
         cluster(world, network,
                 {.agents = 1,
                  .resources = *Resources::parse("cpus:8"),
-                 .features = {{"volumes"}, {"restart"}, {"unreachable_max"}, {"priority"}},
+                 .features = {{"volumes"}, {"restart"}, {"unreachable_max"}},
                  .plan = [](auto&&...) { return TaskPlan{.stops_after = Duration::max()}; },
                  .fence_after = after}) {
     cluster.start_all();

@@ -30,7 +30,7 @@ struct HomeCluster {
   }
   static TaskClusterOptions completed(TaskClusterOptions options) {
     options.resources = *Resources::parse("cpus:8");
-    options.features = {{"volumes"}, {"priority"}};
+    options.features = {{"volumes"}};
     options.plan = [](auto&&...) { return TaskPlan{}; };
     options.fence_after = 5s;
     return options;

@@ -224,6 +224,7 @@ void JobScheduler::place(master::Timestamp at, master::Core& core, master::Effec
     const bool has_problem = !core.caution(id).empty();
     return AgentFacts{.features = core.features(id),
                       .has_problem = has_problem,
+                      .is_connected = core.is_connected(id),
                       .can_evict = core.can_evict(id),
                       .skips_trials = has_problem && is_sound_for_others(id)};
   };

@@ -222,7 +222,17 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     return home ? choose_home(stage, *home)
                 : choose_anywhere(now, stage, record, index, *excluded, round);
   };
+  const auto number = static_cast<std::uint32_t>(stage.second);
   while (const AgentRecord* agent = next_agent()) {
+    if (std::string why = why_second_writer(registry_, instances_, {stage.first.job, number, index},
+                                            agent->id, round.gang);
+        !why.empty()) {
+      refused_[stage] = reasons::volume_unavailable.of(std::move(why));
+      round.next = std::min(round.next, now + std::chrono::seconds(1));
+      if (home) return std::nullopt;
+      excluded->push_back(rooms_.find(agent->id));
+      continue;
+    }
     std::optional<SubnetAddress> address;
     if (needs_address(spec, *agent) && !(address = addresses_.find_free(registry_, *agent))) {
       refused_[stage] = reasons::no_address
@@ -259,7 +269,6 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     // The counts of all stages that compare their tasks with this one change.
     round.agents.add_tasks(*agent, record.spec, stage.second, 1);
 
-    const auto number = static_cast<std::uint32_t>(stage.second);
     const std::uint32_t attempt = next_attempt(record, record.tasks[number][index]);
     TaskSpec task = task_of(record.spec, JobRef{stage.first.job, number, index, attempt});
     add_outputs(task, record, instances_.jobs().at(stage.first).stages[stage.second].after,

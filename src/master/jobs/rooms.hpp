@@ -27,7 +27,8 @@ using FeaturesOfAgents = std::map<AgentId, Shared<std::vector<AgentFeature>>>;
 struct AgentFacts {
   Shared<std::vector<AgentFeature>> features{};
   bool has_problem = false;  // Other agents are preferable.
-  bool can_evict = false;    // It is connected, and ends tasks to make room for others.
+  bool is_connected = false;
+  bool can_evict = false;  // It is connected, and ends tasks to make room for others.
   // One user's tasks may have caused the problem. Trials would let them crowd out all others.
   bool skips_trials = false;
 };

@@ -135,7 +135,7 @@ std::string why_reports_are_missing(const VolumeSearch& search, const std::strin
   if (!search.is_new_leader) return {};
   for (const auto& [id, agent] : search.state.agents()) {
     if (agent.state == AgentRecord::State::registered && search.market.volumes->of(id) == nullptr &&
-        !search.market.facts_of(id).can_evict)
+        !search.market.facts_of(id).is_connected)
       return "waits for agent " + id.value() + " to reconnect, which may have its volume " + volume;
   }
   return {};
@@ -360,6 +360,47 @@ class UngroupedSearch {
   VolumeLocations result_;
 };
 
+// Returns the names of the local volumes to which the task expects to write alone.
+std::vector<std::string> lone_volumes_of(const JobSpec& job, const InstanceRef& task) {
+  std::vector<std::string> names;
+  const TaskSettings& settings = job.stages[task.stage].settings;
+  if (settings.ordered) return names;  // No other task can name these.
+  for (VolumeMount& mount : mounts_of(settings, job.service, task.index)) {
+    if (is_lone(mount) && !is_external(mount)) names.push_back(std::move(mount.source));
+  }
+  return names;
+}
+
+// Returns the tasks of jobs that are open on the agent, or on their way there.
+std::vector<InstanceRef> instances_on(const ClusterState& state, const JobInstances& instances,
+                                      const AgentId& agent) {
+  std::vector<InstanceRef> all;
+  if (const TasksOfAgent* its = state.tasks_of(agent)) {
+    for (const TaskKey& key : its->keys) {
+      const TaskRecord& task = *state.find(key);
+      if (task.job && !is_terminal(task.status.state))
+        all.push_back({task.job->job, task.job->stage, task.job->index});
+    }
+  }
+  for (const auto& [task, ref] : instances.launches()) {
+    const JobRecord* job = state.find(ref.job);
+    if (job == nullptr || job->spec.stages[ref.stage].settings.volumes.empty()) continue;
+    const auto book = instances.jobs().find({job->submitted_at, ref.job});
+    if (book != instances.jobs().end() &&
+        book->second.stages[ref.stage].instances[ref.index].agent == agent)
+      all.push_back(ref);
+  }
+  std::ranges::sort(all);
+  return all;
+}
+
+// The rule keeps two instances off one agent, so a later one may take over a former one's volume.
+bool has_unique_rule(const TaskSettings& settings) {
+  return std::ranges::any_of(settings.placement, [](const PlacementRule& one) {
+    return one.rule == PlacementOperator::unique && one.weight == 0;
+  });
+}
+
 }  // namespace
 
 AgentId find_recorded_holder(const ClusterState& state, const JobSpec& job, std::size_t stage,
@@ -407,6 +448,50 @@ VolumeLocations locate_volumes(const VolumeSearch& search) {
     }
   }
   return result;
+}
+
+std::string why_second_writer(const ClusterState& state, const JobInstances& instances,
+                              const InstanceRef& task, const AgentId& agent,
+                              const std::vector<const AgentRecord*>& gang) {
+  const JobRecord& record = *state.find(task.job);
+  const JobSpec& job = record.spec;
+  const TaskSettings& settings = job.stages[task.stage].settings;
+  if (!record.has_safe_defaults || !settings.colocate.empty()) return {};
+  const std::vector<std::string> own = lone_volumes_of(job, task);
+  if (own.empty()) return {};
+  const auto refusal = [&](const std::string& writer, const std::string& volume, bool is_sibling) {
+    return writer + " writes to its volume " + volume + " on agent " + agent.value() +
+           (is_sibling ? "; deploy it with `ordered` or `per_instance` for separate volumes"
+                       : "; mount it read-only") +
+           ", or set `shared` for the mount if several tasks may write at once";
+  };
+  bool returns = false;
+  std::string sibling;
+  for (const VolumeHome& home : registry::find_service_volumes(state, job.service).homes) {
+    if (home.agent != agent.value() || std::ranges::count(own, home.volume) == 0) continue;
+    returns |= home.instance == task.index;
+    sibling = home.volume;
+  }
+  if (!returns && !sibling.empty() && !has_unique_rule(settings))
+    return refusal("another instance", sibling, true);
+  std::vector<InstanceRef> others = instances_on(state, instances, agent);
+  if (std::ranges::count(gang, state.find(agent)) > 0) others.push_back({task.job, task.stage, 0});
+  for (const InstanceRef& other : others) {
+    const JobRecord* found = state.find(other.job);
+    if (found == nullptr || (other.job == task.job && job.kind == JobKind::batch)) continue;
+    const JobSpec& writer = found->spec;
+    const bool is_deployed = !writer.service.empty();
+    // Instances that have both their data here keep it, and a group's batch has asked to share.
+    if (is_deployed ? returns : !writer.stages[other.stage].settings.colocate.empty()) continue;
+    const bool is_sibling = is_deployed ? writer.service == job.service : other.job == task.job;
+    for (const std::string& volume : lone_volumes_of(writer, other)) {
+      if (std::ranges::count(own, volume) == 0) continue;
+      if (is_sibling) return refusal("another instance", volume, true);
+      return refusal(is_deployed ? "service " + writer.service : "job " + other.job.value(), volume,
+                     false);
+    }
+  }
+  return {};
 }
 
 std::map<AgentId, std::string> find_stale_holders(const ClusterState& state, const Market& market,

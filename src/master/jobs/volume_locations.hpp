@@ -14,6 +14,7 @@
 
 #include "api/model/colocation.hpp"
 #include "base/reasons/statement.hpp"
+#include "master/jobs/instances.hpp"
 #include "master/jobs/rooms.hpp"
 #include "master/state/cluster_state.hpp"
 
@@ -45,6 +46,12 @@ VolumeLocations locate_volumes(const VolumeSearch&);
 // empty if there is none, or the task's placement rules forbid it.
 AgentId find_recorded_holder(const ClusterState&, const JobSpec&, std::size_t stage,
                              std::uint32_t instance);
+
+// Says why the task would be a second writer of a volume on the agent; empty if it would not. A
+// `shared` mount and a co-location group ask for several writers, and so do the tasks of one batch.
+// `gang` has the agents of members that are placed, but not launched yet.
+std::string why_second_writer(const ClusterState&, const JobInstances&, const InstanceRef&,
+                              const AgentId&, const std::vector<const AgentRecord*>& gang);
 
 // Returns the agents that would refuse the task, each with the volume of which it has a stale copy.
 std::map<AgentId, std::string> find_stale_holders(const ClusterState&, const Market&,

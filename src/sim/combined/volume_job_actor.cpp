@@ -1,5 +1,6 @@
-// Submits jobs with volumes that belong to no instance and no group: batches, one after the other,
-// and a service without versions. sim/combined/volume_contents.hpp checks what they find there.
+// Submits jobs with volumes that belong to no instance and no group: two series of batches that
+// compete for one volume, and a service without versions. sim/combined/volume_contents.hpp checks
+// what they find there, and that each writes alone.
 #include "api/model/project_scope.hpp"
 #include "api/wire/task_messages.hpp"
 #include "sim/combined/actors.hpp"
@@ -20,16 +21,20 @@ class VolumeJobActor final : public Actor {
     } else if (service == nullptr && scene_.phase == RunPhase::faults) {
       scene_.request(wire::SubmitJobRequest{keeper});
     }
-    const JobSpec next =
-        job_with_volume("tally" + std::to_string(batches_), JobKind::batch, "tally");
+    continue_series(state, "tally", tallies_);
+    continue_series(state, "rival", rivals_);
+  }
+
+ private:
+  void continue_series(const ClusterState& state, const std::string& name, std::uint32_t& ended) {
+    const JobSpec next = job_with_volume(name + std::to_string(ended), JobKind::batch, "tally");
     if (const JobRecord* batch = state.find(next.id)) {
-      if (is_terminal(batch->state)) ++batches_;
+      if (is_terminal(batch->state)) ++ended;
     } else if (scene_.sometimes(4)) {
       scene_.request(wire::SubmitJobRequest{next});
     }
   }
 
- private:
   static JobSpec job_with_volume(const std::string& name, JobKind kind, const std::string& volume) {
     JobSpec job = job_of_user(name, kind, 1, "0.1");
     job.stages.front().settings.volumes = {
@@ -38,7 +43,9 @@ class VolumeJobActor final : public Actor {
   }
 
   Scene& scene_;
-  std::uint32_t batches_ = 0;  // So many have ended.
+  // So many batches of each series have ended.
+  std::uint32_t tallies_ = 0;
+  std::uint32_t rivals_ = 0;
 };
 
 }  // namespace

@@ -171,6 +171,8 @@ void ServiceUsers::deploy(const ClusterState& state, const std::string& name, bo
                                .source = name + "-data",
                                .target = "/data",
                                .shared = world_.random().chance(1, 4)}};
+    // There may be more instances than agents.
+    stage.settings.volumes.front().per_instance = !stage.settings.volumes.front().shared;
   }
   // No agent is large enough, so only its deadline ends the deployment.
   if (!is_good && world_.random().chance(1, 4)) stage.resources.set("cpus", too_many_cpus);

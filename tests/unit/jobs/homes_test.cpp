@@ -261,6 +261,58 @@ TEST_CASE_METHOD(HomeWorld, "jobs without a group wait for the agent of their vo
   CHECK(place_members_on({"a2"}) == Places{{"next.main.0.1", "a2"}});
 }
 
+TEST_CASE_METHOD(HomeWorld, "instances of a service share a volume only on request", "[jobs]") {
+  const std::string wish = GENERATE("none", "shared", "per_instance", "colocate", "earlier job");
+  CAPTURE(wish);
+  const auto raise_format = [&] {
+    apply(RaiseFormat{.format = registry::format_of_safe_defaults, .by = "test"});
+  };
+  if (wish != "earlier job") raise_format();
+  JobSpec job = job_of("db.1", JobKind::service, {stage_of("main", 2, "cpus:2")});
+  job.service = "db";
+  job.version = 1;
+  TaskSettings& settings = job.stages[0].settings;
+  settings.colocate = wish == "colocate" ? "group" : "";
+  settings.volumes = {{.kind = VolumeKind::persistent,
+                       .source = "data",
+                       .target = "/data",
+                       .shared = wish == "shared",
+                       .per_instance = wish == "per_instance"}};
+  submit(job);
+  if (wish == "earlier job") raise_format();
+
+  REQUIRE(place_members_on({"a1"}).size() == (wish == "none" ? 1 : 2));
+  if (wish != "none") return;
+  CHECK_THAT(why(), Contains("another instance writes to its volume data on agent a1"));
+  fail("db.1.main.0.1");
+  CHECK(place_on({"a1"}) == Places{{"db.1.main.0.2", "a1"}});
+  CHECK(place_on({"a1", "a2"}) == Places{{"db.1.main.1.1", "a2"}});
+}
+
+TEST_CASE_METHOD(HomeWorld, "jobs that write to one volume take turns", "[jobs]") {
+  apply(RaiseFormat{.format = registry::format_of_safe_defaults, .by = "test"});
+  master::VolumeReports reports;
+  for (const char* agent : {"a1", "a2"}) reports.set(AgentId(agent), "{}");
+  volume_reports = &reports;
+  deploy(1, false);
+  REQUIRE(place_on({"a1"}).size() == 1);
+
+  submit_member("first", "", {"data"});
+  CHECK(place_members_on({"a1", "a2"}).empty());
+  CHECK_THAT(why(), Contains("service db writes to its volume data"));
+  submit_member("second", "", {"data"});
+  stop("db.1", "db.1.main.0.1");
+  REQUIRE(place_members_on({"a1", "a2"}) == Places{{"first.main.0.1", "a1"}});
+  finish("first.main.0.1");
+  REQUIRE(place_members_on({"a1", "a2"}) == Places{{"second.main.0.1", "a1"}});
+
+  deploy(2, false);
+  CHECK(place_members_on({"a1", "a2"}).empty());
+  CHECK_THAT(why(), Contains("job second writes to its volume data"));
+  finish("second.main.0.1");
+  CHECK(place_members_on({"a1", "a2"}) == Places{{"db.2.main.0.1", "a1"}});
+}
+
 TEST_CASE_METHOD(HomeWorld, "a task with a writable bind mount is not replaced while it may write",
                  "[jobs]") {
   apply(RaiseFormat{.format = registry::format_of_safe_defaults, .by = "test"});

@@ -97,7 +97,7 @@ struct JobWorld {
     allocator->add_agent(AgentId(agent), free);
     std::vector<AgentFeature> all;
     for (const std::string& name : features) all.push_back({name});
-    facts[AgentId(agent)] = {.features = std::move(all), .can_evict = true};
+    facts[AgentId(agent)] = {.features = std::move(all), .is_connected = true, .can_evict = true};
   }
   // The same, and lets the core place what waits.
   void offer(const std::string& agent, std::string_view free,

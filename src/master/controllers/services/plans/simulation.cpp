@@ -211,6 +211,7 @@ bool Simulation::place_jobs() {
                                 [this](const AgentId& id) {
                                   const Machine& machine = machines_.at(id);
                                   return jobs::AgentFacts{.features = machine.features,
+                                                          .is_connected = machine.is_usable,
                                                           .can_evict = machine.is_usable};
                                 },
                             .reserved = &reserved_};
