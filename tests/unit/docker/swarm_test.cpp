@@ -107,6 +107,28 @@ TEST_CASE("a constraint on node.role selects the promoted nodes", "[swarm]") {
   CHECK(convert_patched_service(patch, {.agents = {agents.back()}}).value().warnings.size() == 1);
 }
 
+TEST_CASE("a service is refused instead of losing a restriction", "[swarm]") {
+  const auto accepts = [](const std::string& fields) {
+    return convert_patched_service(R"({"TaskTemplate":{"ContainerSpec":{)" + fields + "}}}")
+        .has_value();
+  };
+  const auto secret = [](const std::string& mode) {
+    return R"("Secrets":[{"SecretID":"s","File":{"Name":"s","UID":"7","Mode":)" + mode + "}}]";
+  };
+  const auto bind = [](const std::string& flag) {
+    return R"("Mounts":[{"Type":"bind","Source":"/a","Target":"/a","BindOptions":{"NonRecursive":)" +
+           flag + "}}]";
+  };
+
+  CHECK_FALSE(accepts(secret("256")));
+  CHECK(accepts(secret("292")));
+  CHECK(accepts(secret("256") + R"(,"User":"7")"));
+  CHECK_FALSE(accepts(R"("Privileges":{"SELinuxContext":{"Type":"strict_t"}})"));
+  CHECK(accepts(R"("Privileges":{"SELinuxContext":{"Disable":true,"Type":""}})"));
+  CHECK_FALSE(accepts(bind("true")));
+  CHECK(accepts(bind("false")));
+}
+
 TEST_CASE("a field of a service that cannot be honoured is named", "[swarm]") {
   for (const auto& [task, field] :
        Labels{{R"({"Runtime":"plugin"})", "TaskTemplate.Runtime"},

@@ -122,7 +122,7 @@ class MountReader {
       make_bind_mount(mount, in.text("Source"));
       mount.create = options.truth("CreateMountpoint", false);
       if (!options.text("Propagation").ends_with("private")) warn_if_set(options, {"Propagation"});
-      warn_if_set(options, {"NonRecursive", "ReadOnlyNonRecursive"});
+      warn_if_set(options, {"ReadOnlyNonRecursive"});
       options.finish();
     } else if (type == "tmpfs") {
       add_tmpfs({mount.target, read_tmpfs_options(in)}, in, "TmpfsOptions");

@@ -72,7 +72,10 @@ void read_service_privileges(ObjectReader& in, container::ContainerOptions& opti
   seccomp.finish();
   if (privileges.truth("NoNewPrivileges", false))
     options.security_options.emplace_back("no-new-privileges");
-  warn_if_set(privileges, {"SELinuxContext", "AppArmor"});
+  ObjectReader selinux(privileges, "SELinuxContext");
+  selinux.skip({"Disable"});
+  selinux.finish();  // Agents cannot apply labels.
+  warn_if_set(privileges, {"AppArmor"});
   privileges.finish();
 }
 
@@ -135,15 +138,16 @@ void read_value_files(ObjectReader& container, const std::string& kind,
     ObjectReader in(item, place, container.findings());
     ObjectReader file(in, "File");
     const std::string path = file.text("Name", in.text(kind + "Name"));
-    std::uint32_t mode = file.whole("Mode", 0444, 0777);
+    const std::uint32_t mode = file.whole("Mode", 0444, 0777);
     // The file belongs to the task's user, so another owner needs it to be readable by all.
     for (const char* owner : {"UID", "GID"}) {
       const std::string id = file.text(owner);
       if (id.empty() || id == "0" || (mode & 0444U) == 0444U ||
           id == settings.user.substr(0, settings.user.find(':')))
         continue;
-      mode |= 0444U;
-      file.note(owner, "cannot be set, so all users of the container can read the file");
+      file.fatal(owner,
+                 "cannot be set, because the file belongs to the container's user; leave it out, "
+                 "or let all users read the file with the mode 0444");
     }
     settings.secrets.push_back({.name = native_secret_name(lower_case(kind), in.text(kind + "ID")),
                                 .file = path.starts_with('/') ? path : directory + path,
