@@ -108,7 +108,7 @@ class EcsTest(ClusterTest):
 
     def test_a_missing_service_volume_or_architecture_is_an_error(self):
         self.call("ListTasks", fails="ServiceNotFound", serviceName="none")
-        storage = {"scope": "shared", "autoprovision": False}
+        storage = {"scope": "shared"}
         self.register("d", volumes=[{"name": "v", "dockerVolumeConfiguration": storage}])
         self.assertIn("volume v", self.call("RunTask", fails="InvalidParameter", taskDefinition="d")["message"])
         other = "X86_64" if os.uname().machine == "aarch64" else "ARM64"
@@ -119,7 +119,7 @@ class EcsTest(ClusterTest):
         self.call("RegisterTaskDefinition", family="f", networkMode="host", containerDefinitions=[{
             "name": "app", "image": f"oci:{self.cluster.base}/missing:1", "memory": 32,
             "portMappings": [{"containerPort": 80}], "mountPoints": [{"sourceVolume": "f", "containerPath": "/v"}]}],
-            volumes=[{"name": "f", "dockerVolumeConfiguration": {"scope": "shared"}}])
+            volumes=[{"name": "f", "dockerVolumeConfiguration": {"scope": "shared", "autoprovision": True}}])
         self.call("CreateService", serviceName="f", taskDefinition="f", desiredCount=1)
         self.addCleanup(self.call, "DeleteService", service="f", force=True)
         self.call("UpdateService", service="f", desiredCount=2)

@@ -3,6 +3,7 @@
 import hashlib
 import json
 import os
+import re
 import shutil
 import unittest
 
@@ -49,7 +50,9 @@ class PodTest(ClusterTest):
     def script(self, name, line, *mounts, **fields):
         return {"name": name, "image": self.image, "command": ["sh", "-ec", line], "volumeMounts": mounts} | fields
 
-    def deploy(self, project, *objects, check=True):
+    def deploy(self, project, *objects, check=True, defines_claims=True):
+        claims = set(re.findall(r'"claimName": "(.*?)"', json.dumps(objects))) if defines_claims else ()
+        objects += tuple({"kind": "PersistentVolumeClaim", "metadata": {"name": name}} for name in claims)
         text = "".join(f"---\n# Source: chart/a.yaml\n{json.dumps(one)}\n" for one in objects)
         return self.cluster("deploy", "--project", project, "-", input=text, check=check)
 
@@ -93,6 +96,27 @@ class PodTest(ClusterTest):
         self.deploy("group", job("pod", main, initContainers=[first], volumes=[CLAIM, {"name": "e", "emptyDir": {}}],
                                  securityContext={"runAsUser": 8, "fsGroup": 2000}))
         self.assertEqual(["row", "7:2000:640", "8:2000:644", "2000:2777"], self.output("group~pod"))
+
+    def test_a_claim_that_no_file_defines_must_have_its_volume(self) -> None:
+        reader = job("pod", self.script("main", "cat /v/f; touch /v/new", mount("claim", "/v")), volumes=[CLAIM])
+        ordered = workload("StatefulSet", "db", self.script("main", "exec sleep 999", mount("claim", "/v")),
+                           {"serviceName": "db", "volumeClaimTemplates": [{"metadata": {"name": "own"}}]},
+                           volumes=[CLAIM])
+        for one in (reader, ordered):
+            refused = self.deploy("given", one, check=False, defines_claims=False)
+            self.assertEqual(1, refused.returncode)
+            self.assertIn("`cluster run --project given --volume data:/v true`", refused.stderr)
+
+        self.cluster("run", "--project", "given", "--volume", "data:v", "sh", "-c", "echo row >v/f", check=True)
+        self.deploy("given", reader, defines_claims=False)
+
+        self.assertEqual(["row"], self.output("given~pod"))
+
+    def test_a_job_does_not_run_again_when_the_definition_of_its_claim_leaves_the_files(self) -> None:
+        counter = job("pod", self.script("main", "echo row >>/v/f; cat /v/f", mount("claim", "/v")), volumes=[CLAIM])
+        for defines_claims in (True, False):
+            self.deploy("once", counter, defines_claims=defines_claims)
+        self.assertEqual(["row"], self.output("once~pod"))
 
     def test_one_container_mounts_two_parts_of_a_volume_in_memory(self):
         main = self.script("main", "echo shared >/part/f; cat /all/a/f", mount("m", "/all"),
@@ -243,7 +267,7 @@ class PodTest(ClusterTest):
             self.call("RegisterTaskDefinition", family=family, networkMode="none", containerDefinitions=[{
                 "name": "a", "image": self.image, "entryPoint": ["sh", "-c", "echo >>/v/f; exit $(wc -l </v/f)"],
                 "memory": 32, "mountPoints": [{"sourceVolume": family, "containerPath": "/v"}]}],
-                volumes=[{"name": family, "dockerVolumeConfiguration": {"scope": "shared"}}])
+                volumes=[{"name": family, "dockerVolumeConfiguration": {"scope": "shared", "autoprovision": True}}])
             for agent in holders:
                 self.assertEqual(1, runs_seen(family, "StartTask", containerInstances=[agent]))
             self.assertEqual(2, runs_seen(family), family)

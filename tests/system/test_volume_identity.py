@@ -23,6 +23,9 @@ spec:
       hostNetwork: true
       containers: [{name: db, image: "postgres:16", volumeMounts: [{name: d, mountPath: /data}]}]
       volumes: [{name: d, persistentVolumeClaim: {claimName: pgdata}}]
+---
+kind: PersistentVolumeClaim
+metadata: {name: pgdata}
 """
 
 

@@ -50,8 +50,8 @@ void check_schedule(JobFields& in, std::string_view field, const ScheduleSetting
   const std::string& problem = parsed.error().context;  // "schedule: ...", "time_zone: ..."
   const std::string what =
       "is wrong: " + problem.substr(std::min(problem.find(": ") + 2, problem.size()));
-  if (!schedules::TimeZone::find(schedule.time_zone)) return in.refuse("scheduleTimeZone", what);
-  in.refuse(field, what);
+  if (!schedules::TimeZone::find(schedule.time_zone)) return in.fatal("scheduleTimeZone", what);
+  in.fatal(field, what);
 }
 
 void read_schedule(JobFields& in, std::optional<WallTime> now, ConvertedJob& to) {
@@ -64,7 +64,7 @@ void read_schedule(JobFields& in, std::optional<WallTime> now, ConvertedJob& to)
   to.parents = in.texts("parents");
   const std::string text = in.text("schedule");
   if (!to.parents.empty()) {
-    if (!text.empty()) in.refuse("parents", "are given together with a schedule");
+    if (!text.empty()) in.fatal("parents", "are given together with a schedule");
     for (const std::string& parent : to.parents) {
       to.schedule.times += (to.schedule.times.empty() ? "after " : ", ") + schedule_name(parent);
     }
@@ -76,7 +76,7 @@ void read_schedule(JobFields& in, std::optional<WallTime> now, ConvertedJob& to)
   const std::size_t second = first == times.npos ? first : times.find('/', first + 1);
   if (second == times.npos) {
     to.schedule.times = times;  // An import must not turn it into a job that runs at once.
-    return in.refuse("schedule", "has three parts, " + std::string(schedule_form));
+    return in.fatal("schedule", "has three parts, " + std::string(schedule_form));
   }
   if (times.starts_with("R0/")) {  // No repetition is left, so the job runs only on request.
     to.schedule.times = "R1/1970-01-01T00:00:00Z" + times.substr(second);
@@ -85,8 +85,10 @@ void read_schedule(JobFields& in, std::optional<WallTime> now, ConvertedJob& to)
   std::string begin = times.substr(first + 1, second - first - 1);
   if (begin.empty()) {
     if (!now) {
-      return in.refuse("schedule", "begins when the job is created; write a time, " +
-                                       std::string(schedule_form));
+      const std::string what =
+          "begins when the job is created; write a time, " + std::string(schedule_form);
+      // An imported job without a schedule runs once, which is wrong if it shall repeat.
+      return times.starts_with("R1/") ? in.refuse("schedule", what) : in.fatal("schedule", what);
     }
     // The first run must be after the schedule's creation.
     begin = schedules::iso_time(*now + std::chrono::seconds(2));
@@ -103,10 +105,11 @@ void read_command(JobFields& in, StageSpec& stage) {
   const bool is_shell = in.truth("shell", true);
   const std::vector<std::string> arguments = in.texts("arguments");
   if (command.starts_with("http://") || command.starts_with("https://")) {
-    return in.refuse("command", "is a URL; add that to `fetch`, and write ./ and the file's name");
+    return in.fatal("command", "is a URL; add that to `fetch`, and write ./ and the file's name");
   }
   if (command.empty()) {
     if (stage.settings.image.empty()) in.refuse("command", "is missing");
+    stage.command.argv = arguments;  // They go to the image's entrypoint.
     return;
   }
   if (is_shell) {
@@ -141,7 +144,8 @@ Json app_of(JobFields& in, Findings& findings) {
   app["uris"] = in.texts("uris");
   app["fetch"] = Json::array();
   in.each("fetch", [&](const Json& item, const std::string& place) {
-    if (!item.is_object()) return findings.push_back({place, "is an object"});
+    if (!item.is_object())
+      return findings.push_back(marathon::fatal_finding(place, "is an object"));
     Json file = item;
     if (!file.contains("extract")) file["extract"] = false;
     app["fetch"].push_back(std::move(file));
@@ -149,7 +153,8 @@ Json app_of(JobFields& in, Findings& findings) {
   app["constraints"] = Json::array();
   in.each("constraints", [&](const Json& item, const std::string& place) {
     if (!item.is_array() || item.size() != 3 || !item[1].is_string()) {
-      return findings.push_back({place, "has three parts, as in [\"rack\", \"EQUALS\", \"a\"]"});
+      return findings.push_back(
+          marathon::fatal_finding(place, "has three parts, as in [\"rack\", \"EQUALS\", \"a\"]"));
     }
     Json constraint = item;
     if (constraint[1] == "EQUALS") constraint[1] = "IS";

@@ -20,14 +20,16 @@ inline constexpr marathon::FieldTable job_fields{
       {without_effect, "description ownerName", "only people read them"},
       {without_effect, "highPriority", "jobs take turns"},
       {without_effect, "dataJob dataProcessingJobType", "`cluster logs` shows what a run does"},
-      {unsupported, "async", "a run ends when its command does"},
+      {unsupported, "async", "a run ends when its command does", true},
       {unsupported, "softError", "a run fails when its command does"},
-      {unsupported, "executor executorFlags taskInfoData", "runs have no executor"}}}};
+      {unsupported, "executor", "runs have no executor", true},
+      {unsupported, "executorFlags taskInfoData", "runs have no executor"}}}};
 inline constexpr marathon::FieldTable container_fields{
     "container of a job",
     {{{converted, "type image network networkName volumes parameters"},
       {without_effect, "forcePullImage", "agents look up each tag again"},
-      {unsupported, "networkInfos portMappings", "a run serves no clients"}}}};
+      {unsupported, "networkInfos", "write network and networkName", true},
+      {unsupported, "portMappings", "a run serves no clients"}}}};
 inline constexpr marathon::FieldTable variable_fields{"environmentVariables",
                                                       {{{converted, "name value"}}}};
 

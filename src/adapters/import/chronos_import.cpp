@@ -38,6 +38,11 @@ class ChronosImport {
     source_.findings.push_back({pointer(node.place, field), std::move(what)});
   }
 
+  void reject(const Node& node, const char* field, std::string what) {
+    source_.findings.push_back(
+        marathon::fatal_finding(pointer(node.place, field), std::move(what)));
+  }
+
   void add(const Json& definition, const std::string& place) {
     Node node{.converted = chronos::convert_job(definition, std::nullopt), .place = place};
     for (Finding& finding : node.converted.findings) {
@@ -56,7 +61,8 @@ class ChronosImport {
           variable.first.starts_with("CHRONOS_") || variable.first == "mesos_task_id";
       return is_usual && text.find(variable.first) == text.npos;
     });
-    by_name_.emplace(name, nodes_.size());
+    if (!by_name_.emplace(name, nodes_.size()).second)
+      reject(node, "name", "is that of another job, so both would run; remove one");
     nodes_.push_back(std::move(node));
   }
 
@@ -89,7 +95,7 @@ class ChronosImport {
       }
     }
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
-      if (waits[i] > 0) tell(nodes_[i], "parents", "wait for the job itself; it was left out");
+      if (waits[i] > 0) reject(nodes_[i], "parents", "wait for the job itself; it was left out");
     }
     return order;
   }

@@ -94,6 +94,12 @@ void tell_no_memory(const std::string& place, Findings& findings) {
                       false});
 }
 
+void tell_required_volume(const std::string& volume, const std::string& place, Findings& findings) {
+  findings.push_back({place, "needs the existing volume " + volume +
+                                 "; restore a backup, or create it with `cluster run --volume " +
+                                 volume + ":/v true` in the job's project"});
+}
+
 void suspend(StageSpec& stage, const std::string& place, Findings& findings) {
   stage.settings.placement.insert(stage.settings.placement.begin(),
                                   {.attribute = "suspended", .value = "no"});

@@ -3,11 +3,26 @@
 #include <utility>
 
 #include "adapters/ecs/definition/conversion.hpp"
+#include "adapters/ecs/definition/fields.hpp"
 #include "adapters/import/formats.hpp"
 #include "base/task/task_ports.hpp"
+#include "base/text/lower_case.hpp"
 
 namespace cluster::importing {
 namespace {
+
+// Terraform accepts the names of fields in any case, so "mountpoints" is meant to have an effect.
+bool is_misspelled_field(const Finding& finding) {
+  if (finding.what != marathon::unknown_field) return false;
+  const std::string name = lower_case(finding.place.substr(finding.place.rfind('/') + 1));
+  for (const marathon::FieldTable* table : ecs::all_fields) {
+    for (const marathon::FieldGroup& group : table->groups) {
+      const bool is_needed = group.support == marathon::Support::converted || group.is_fatal;
+      if (is_needed && marathon::has_word(lower_case(group.names), name)) return true;
+    }
+  }
+  return false;
+}
 
 void import_task_definition(const Json& value, const std::string& place, Source& source,
                             std::vector<ImportedJob>& jobs) {
@@ -23,9 +38,11 @@ void import_task_definition(const Json& value, const std::string& place, Source&
     tell_attribute(rule.attribute, pointer(place, "placementConstraints"), source.findings);
   }
   for (const std::string& name : converted.required_volumes) {
-    source.findings.push_back(
-        {pointer(place, "volumes"),
-         "has " + name + " without autoprovision, but it is created if it is missing"});
+    for (VolumeMount& mount : settings.volumes) {
+      if (mount.kind == VolumeKind::persistent && mount.source == name)
+        mount.keep = mount.must_exist = true;
+    }
+    tell_required_volume(name, pointer(place, "volumes"), source.findings);
   }
   // A definition does not say whether a service uses it.
   const bool is_service = !settings.network.ports.empty() || count_ports(stage.resources) > 0 ||
@@ -56,6 +73,8 @@ void import_ecs(Source& source, std::vector<ImportedJob>& jobs) {
       import_task_definition(value, place, source, jobs);
     }
   }
+  for (Finding& finding : source.findings)
+    finding.is_fatal = finding.is_fatal || is_misspelled_field(finding);
 }
 
 }  // namespace cluster::importing

@@ -88,6 +88,9 @@ void tell_attribute(const std::string& attribute, const std::string& place, Find
 // Reports that the job gets `mem = 0`, because its file names no amount.
 void tell_no_memory(const std::string& place, Findings&);
 
+// Says how to provide a volume with `must_exist`.
+void tell_required_volume(const std::string& volume, const std::string& place, Findings&);
+
 // Lets no task of the job start, because the other system would start none either.
 void suspend(StageSpec&, const std::string& place, Findings&);
 

@@ -322,12 +322,12 @@ class Importer {
         result_.jobs.push_back(std::move(one));
         continue;
       }
-      const auto tell = [&](std::string what, bool loses_data = false) {
+      const auto tell = [&](std::string what, bool is_harmful = false) {
         result_.remarks.push_back(
             {.file = one.file,
              .line = one.line,
              .what = std::move(what),
-             .is_fatal = loses_data || (is_application_ && !has_suspended_stage(one.job))});
+             .is_fatal = is_harmful || (is_application_ && !has_suspended_stage(one.job))});
       };
       const std::string wanted = one.job.name;
       for (int number = 2; !names.insert(one.job.name).second; ++number) {
@@ -337,10 +337,13 @@ class Importer {
         tell("has the name " + wanted + " like another job, so it became " + one.job.name);
       }
       std::vector<std::string> told;
+      std::vector<std::string> left_out;
       const std::size_t mounts_before = count_mounts(one.job);
-      const std::string problem = make_valid(one, told);
-      for (std::string& what : told)
-        tell(one.job.name + ": " + std::move(what), count_mounts(one.job) < mounts_before);
+      const std::string problem = make_valid(one, told, left_out);
+      const bool lacks_mounts = count_mounts(one.job) < mounts_before;
+      for (const std::string& what : told) tell(one.job.name + ": " + what, lacks_mounts);
+      for (const std::string& what : left_out)
+        tell(one.job.name + ": " + what, lacks_mounts || !has_suspended_stage(one.job));
       if (problem.empty()) {
         result_.jobs.push_back(std::move(one));
       } else {

@@ -35,12 +35,16 @@ class MarathonImport {
     if (!is_group) return add(value, own, place);
     FieldReader<marathon::group_fields> in(value, place, findings_);
     in.take("id");
+    const std::size_t first = jobs_.size();
     for (const char* list : {"apps", "pods", "groups"}) {
       const Json* items = in.ObjectReader::take(list);
       if (items != nullptr) read(*items, own, pointer(place, list));
     }
-    if (!in.texts("dependencies").empty()) {
-      in.refuse("dependencies", "are those of a group; add them to `depends_on` of its services");
+    for (const std::string& other : in.texts("dependencies")) {
+      const std::string service = marathon::service_of(absolute_id(other, own));
+      for (std::size_t i = first; i < jobs_.size(); ++i) {
+        if (jobs_[i].job.name != service) jobs_[i].settings.depends_on.push_back(service);
+      }
     }
   }
 

@@ -100,7 +100,8 @@ void remove_wrong_variables(std::map<std::string, std::string>& environment,
   });
 }
 
-std::string repair_stage(StageSpec& stage, std::vector<std::string>& told) {
+std::string repair_stage(StageSpec& stage, std::vector<std::string>& told,
+                         std::vector<std::string>& left_out) {
   remove_wrong_variables(stage.command.environment, told);
   for (TaskContainer& one : stage.settings.containers) {
     remove_wrong_variables(one.environment, told);
@@ -119,7 +120,7 @@ std::string repair_stage(StageSpec& stage, std::vector<std::string>& told) {
     std::string problem = problem_of(settings);
     return problem.empty() ? problem_of_check_ports(settings, stage.resources) : problem;
   };
-  return repair(stage.settings, find_problem, parse_task_settings, told);
+  return repair(stage.settings, find_problem, parse_task_settings, left_out);
 }
 
 // Importers give such a service the rule `unique`, which stays if masters would reject
@@ -155,17 +156,18 @@ bool has_suspended_stage(const JobSpec& job) {
   });
 }
 
-std::string make_valid(ImportedJob& imported, std::vector<std::string>& told) {
+std::string make_valid(ImportedJob& imported, std::vector<std::string>& told,
+                       std::vector<std::string>& left_out) {
   for (StageSpec& stage : imported.job.stages) {
-    if (std::string problem = repair_stage(stage, told); !problem.empty()) return problem;
+    if (std::string problem = repair_stage(stage, told, left_out); !problem.empty()) return problem;
   }
   if (imported.settings.every_agent && !imported.job.stages.empty())
     repair_every_agent(imported, told);
   const auto find_problem = [](const ServiceSettings& settings) { return problem_of(settings); };
-  std::string problem = repair(imported.settings, find_problem, parse_service_settings, told);
+  std::string problem = repair(imported.settings, find_problem, parse_service_settings, left_out);
   if (problem.empty()) {
     const auto find_job_problem = [](const JobSettings& settings) { return problem_of(settings); };
-    problem = repair(imported.job.settings, find_job_problem, parse_job_settings, told);
+    problem = repair(imported.job.settings, find_job_problem, parse_job_settings, left_out);
   }
   if (!problem.empty()) return problem;
   if (!imported.schedule.times.empty() && has_suspended_stage(imported.job)) {

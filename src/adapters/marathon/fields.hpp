@@ -70,7 +70,9 @@ inline constexpr FieldTable port_mapping_fields{
 inline constexpr FieldTable linux_fields{"linuxInfo",
                                          {{{converted, "seccomp"}, {unsupported, "ipcInfo"}}}};
 inline constexpr FieldTable seccomp_fields{
-    "seccomp", {{{converted, "unconfined"}, {unsupported, "profileName"}}}};
+    "seccomp",
+    {{{converted, "unconfined"},
+      {unsupported, "profileName", "tasks get the default filter", true}}}};
 inline constexpr FieldTable fetch_fields{"fetch, artifacts",
                                          {{{converted, "uri executable extract cache destPath"}}}};
 
@@ -104,7 +106,7 @@ inline constexpr FieldTable pod_container_fields{
       {unsupported, "resourceLimits", "cpus and mem are the limits"},
       {unsupported, "tty", "tasks have no terminal"},
       {without_effect, "check", "Marathon only reports its result; health checks are run"},
-      {unsupported, "linuxInfo"}}}};
+      {unsupported, "linuxInfo", "containers get the default seccomp filter", true}}}};
 inline constexpr FieldTable pod_image_fields{
     "image of a pod",
     {{{converted, "id kind"},
@@ -121,7 +123,7 @@ inline constexpr FieldTable endpoint_fields{
 inline constexpr FieldTable pod_volume_fields{
     "volumes of a pod",
     {{{converted, "name host"},
-      {unsupported, "persistent secret", "write host, or only the name"}}}};
+      {unsupported, "persistent secret", "write host, or only the name", true}}}};
 inline constexpr FieldTable mount_fields{"volumeMounts",
                                          {{{converted, "name mountPath readOnly"}}}};
 inline constexpr FieldTable pod_check_fields{

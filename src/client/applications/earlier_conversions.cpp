@@ -49,6 +49,12 @@ bool is_earlier_conversion(const JobSpec& earlier, const JobSpec& job) {
   return !is_current(earlier) && is_current(job);
 }
 
+bool keeps_a_volume(const JobSpec& job) {
+  return std::ranges::any_of(job.stages, [](const StageSpec& stage) {
+    return std::ranges::any_of(stage.settings.volumes, &VolumeMount::keep);
+  });
+}
+
 // A running batch that nobody has to reach stays, unless its data is safe in a volume.
 bool may_stay_a_batch(const ApplicationSpec& application, const JobSpec& service) {
   bool has_clients = false;
@@ -109,7 +115,9 @@ Result<bool> is_served_by_batch(const ApplicationRun& run, const JobSpec& packed
   }
   const auto earlier = run.client.job_spec(batch.id).get();
   if (!earlier) return earlier.error();
-  return is_earlier_conversion(*earlier, packed) &&
+  // A batch does the same work if only the owner of its volumes has changed.
+  const bool has_new_owner = keeps_a_volume(*earlier) != keeps_a_volume(packed);
+  return (has_new_owner || is_earlier_conversion(*earlier, packed)) &&
          std::ranges::equal(earlier->stages, packed.stages, {}, work_of, work_of);
 }
 

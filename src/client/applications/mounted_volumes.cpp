@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "api/model/colocation.hpp"
+#include "api/model/service_volumes.hpp"
 #include "client/applications/application_run.hpp"
 #include "client/steps/problems.hpp"
 #include "client/teams/mounts/local_mounts.hpp"
@@ -220,25 +221,29 @@ Result<void> keep_deployed_upload(ApplicationRun& run, const std::string& name,
 Result<void> check_external_volumes(ApplicationRun& run) {
   std::map<std::string, Error> missing;
   for (ApplicationJob& job : run.spec.jobs) {
-    for (VolumeMount& mount : tasks_in(job).volumes) {
-      if (!mount.must_exist || mount.per_instance || tasks_in(job).ordered) continue;
-      const auto exists = has_volume(run, mount.source);
-      if (!exists) return exists.error();
-      if (*exists == false) {
-        missing[mount.source] = {
-            Errc::not_found,
-            fmt::format(
-                "{0} needs the external volume {1}, which project {2} lacks; restore a "
-                "backup, or create it with `cluster run --project {2} --volume {1}:/v true`",
-                job.spec.name, mount.source, run.spec.project)};
-      }
-      // The agent checks it again, unless that would change a job which has used the volume.
-      const auto deployed = deployed_tasks(run, job);
-      if (!deployed) return deployed.error();
-      if (const VolumeMount* before = mount_of_volume(*deployed, mount.source)) {
-        mount.must_exist = before->must_exist;
-      } else if (*exists == true && job.spec.kind != JobKind::service) {
-        mount.must_exist = false;
+    for (StageSpec& stage : job.spec.stages) {
+      for (VolumeMount& mount : stage.settings.volumes) {
+        const bool is_per_instance =
+            mount.per_instance || (stage.settings.ordered && is_lone(mount));
+        if (!mount.must_exist || is_per_instance) continue;
+        const auto exists = has_volume(run, mount.source);
+        if (!exists) return exists.error();
+        if (*exists == false) {
+          missing[mount.source] = {
+              Errc::not_found,
+              fmt::format(
+                  "{0} needs the external volume {1}, which project {2} lacks; restore a "
+                  "backup, or create it with `cluster run --project {2} --volume {1}:/v true`",
+                  job.spec.name, mount.source, run.spec.project)};
+        }
+        // The agent checks it again, unless that would change a job which has used the volume.
+        const auto deployed = deployed_tasks(run, job);
+        if (!deployed) return deployed.error();
+        if (const VolumeMount* before = mount_of_volume(*deployed, mount.source)) {
+          mount.must_exist = before->must_exist;
+        } else if (*exists == true && job.spec.kind != JobKind::service) {
+          mount.must_exist = false;
+        }
       }
     }
   }

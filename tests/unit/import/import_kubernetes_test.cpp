@@ -329,10 +329,36 @@ TEST_CASE("instances of a StatefulSet have volumes of their own", "[import]") {
   CHECK(db.only().settings.volumes ==
         std::vector<VolumeMount>{
             {.kind = VolumeKind::persistent, .source = "data", .target = "/data"},
-            {.kind = VolumeKind::persistent, .source = "logs", .target = "/logs", .shared = true}});
+            {.kind = VolumeKind::persistent,
+             .source = "logs",
+             .target = "/logs",
+             .shared = true,
+             .keep = true,
+             .must_exist = true}});
   CHECK(db.only().settings.unreachable_max == 8760h);
   CHECK(db.file("web").service == ServiceSettings());
   CHECK(problem_of_ordered(db.file("web").service, db.only()).empty());
+}
+
+TEST_CASE("the volume of a claim must exist unless the files ask for a new one", "[import]") {
+  const std::string claim = "\n---\nkind: PersistentVolumeClaim\nmetadata: {name: data}\nspec: ";
+  const std::string volume =
+      "\n---\nkind: PersistentVolume\nmetadata: {name: p}\nspec: {storageClassName: nfs}";
+  const auto must_exist = [](const std::string& others) {
+    const Converted web = convert(
+        workload("Deployment", "", "volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]",
+                 "volumeMounts: [{name: v, mountPath: /v}]") +
+        others);
+    const VolumeMount& mount = web.only().settings.volumes.at(0);
+    CHECK(web.says("cluster run --volume data:/v true") == mount.must_exist);
+    return mount.must_exist;
+  };
+  CHECK(must_exist(""));
+  CHECK(must_exist(claim + "{volumeName: p}"));
+  CHECK(must_exist(claim + "{selector: {matchLabels: {a: b}}}"));
+  CHECK(must_exist(claim + "{storageClassName: nfs}" + volume));
+  CHECK_FALSE(must_exist(claim + "{}"));
+  CHECK_FALSE(must_exist(claim + "{storageClassName: fast}" + volume));
 }
 
 TEST_CASE("a StorageClass makes the volumes of a StatefulSet external", "[import]") {

@@ -118,6 +118,146 @@ TEST_CASE("a loss that would change results or lose data is an error", "[import]
   CHECK(probes.says("startupProbe is not run"));
 }
 
+TEST_CASE("a loss in files of Marathon, Chronos, Aurora or ECS is an error if it does harm",
+          "[import]") {
+  const auto app = [](const std::string& fields) {
+    return R"({"id": "a", "cmd": "x", )" + fields + "}";
+  };
+  const auto volume = [&](const std::string& fields) {
+    return app(R"("container": {"volumes": [{"containerPath": "/v", )" + fields + "}]}");
+  };
+  const auto docker = [&](const std::string& fields) {
+    return app(R"("container": {"docker": {"image": "i", )" + fields + "}}");
+  };
+  const auto chronos = [](const std::string& fields) {
+    return R"({"name": "a", "command": "x", )" + fields + "}";
+  };
+  const auto aurora = [](const std::string& line, const std::string& fields) {
+    return R"({"name": "a", "role": "r", "task": {"resources": {"ram": 1}, "processes": [{"name": "p", "cmdline": ")" +
+           line + "\"}]}, " + fields + "}";
+  };
+  const auto ecs = [](const std::string& fields) {
+    return R"({"family": "a", "containerDefinitions": [{"name": "b", "image": "i", "memory": 8}], )" +
+           fields + "}";
+  };
+  const auto is_refused = [](const std::string& text) {
+    return std::ranges::any_of(convert(text).imported.remarks, &Remark::is_fatal);
+  };
+
+  for (
+      const std::string& text :
+      {volume(R"("external": {"name": "ebs"})"),
+       volume(R"("hostPath": "/srv", "mode": "ro")"),
+       docker(R"("parameters": [{"key": "volume", "value": "data:/v"}])"),
+       docker(R"("network": "USER")"),
+       docker(R"("network": "overlay")"),
+       app(R"("container": {"linuxInfo": {"seccomp": {"profileName": "strict"}}})"),
+       app(R"("constraints": [["rack", "NEAR", "a"]])"),
+       app(R"("constraints": [["rack", "MAX_PER", "many"]])"),
+       app(R"("env": {"KEY": {"secret": "missing"}})"),
+       app(R"("executor": "/bin/own")"),
+       std::string(R"({"id": "a", "volumes": [{"name": "v", "persistent": {"size": 1}}],
+               "containers": [{"name": "b", "exec": {"command": {"shell": "x"}}}]})"),
+       chronos(R"("schedule": "R//PT1H")"),
+       chronos(R"("schedule": "R/2026-01-01T02:00:00Z/daily")"),
+       chronos(R"("async": true)"),
+       chronos(R"("parents": ["a"])"),
+       "[" + chronos(R"("retries": 1)") + "," + chronos(R"("retries": 2)") + "]",
+       aurora("rm -r /srv/{{name}}", R"("instances": 1)"),
+       aurora("x", R"("executor_config": {"name": "own"})"),
+       aurora(
+           "x",
+           R"("container": {"image": "i", "parameters": [{"name": "network", "value": "none"}]})"),
+       ecs(R"("volumes": [{"name": "v", "dockerVolumeConfiguration": {"driverOpts": {"type": "nfs"}}}])"),
+       ecs(R"("networkmode": "none")"),
+       ecs(R"("proxyConfiguration": {"type": "APPMESH"})")}) {
+    INFO(text);
+    CHECK(is_refused(text));
+  }
+  for (const std::string& text :
+       {app(R"("tty": true, "unheardOf": 1)"),
+        docker(R"("parameters": [{"key": "log-driver", "value": "gelf"}])"),
+        chronos(R"("async": false, "executor": "", "softError": true)"),
+        aurora("x", R"("executor_config": {"name": "AuroraExecutor"})"),
+        ecs(R"("taskRoleArn": "r", "unheardOf": 1)")}) {
+    INFO(text);
+    CHECK_FALSE(is_refused(text));
+  }
+
+  CHECK(convert(docker(R"("network": "bridge")")).only().settings.network.mode ==
+        NetworkMode::bridge);
+  CHECK(convert(R"({"name": "a", "command": "", "shell": false, "arguments": ["--dry-run"],
+      "container": {"image": "i"}})")
+            .only()
+            .command.argv == Lines{"--dry-run"});
+  CHECK(convert(aurora("x", R"("container": {"image": "i",
+      "parameters": [{"name": "volume", "value": "/a:/b:ro,z"}]})"))
+            .only()
+            .settings.volumes.at(0)
+            .read_only);
+}
+
+TEST_CASE("volumes that Nomad or ECS would not create must exist", "[import]") {
+  const Converted nomad = convert(R"(job "a" {
+    group "a" {
+      volume "v" {
+        source = "data"
+        read_only = true
+      }
+      task "a" {
+        driver = "docker"
+        config { image = "i" }
+        volume_mount {
+          volume = "v"
+          destination = "/v"
+        }
+      }
+    }
+  })");
+  const auto& mounts = nomad.only().settings.volumes;
+  const auto mount = std::ranges::find(mounts, "data", &VolumeMount::source);
+  REQUIRE(mount != mounts.end());
+  CHECK(mount->must_exist);
+  CHECK(mount->read_only);
+  CHECK(nomad.says("cluster run --volume data:/v true"));
+
+  const auto must_exist_in_ecs = [](const std::string& more) {
+    return convert(R"({"family": "a", "containerDefinitions": [{"name": "b", "image": "i",
+        "memory": 8, "mountPoints": [{"sourceVolume": "v", "containerPath": "/v"}]}],
+        "volumes": [{"name": "v", "dockerVolumeConfiguration": {"scope": "shared")" +
+                   more + "}}]}")
+        .only()
+        .settings.volumes.at(0)
+        .must_exist;
+  };
+  CHECK(must_exist_in_ecs(""));
+  CHECK_FALSE(must_exist_in_ecs(R"(, "autoprovision": true)"));
+}
+
+TEST_CASE("the apps of a group of Marathon wait for the group's dependencies", "[import]") {
+  const Converted shop = convert(R"json({"id": "/shop", "groups": [
+    {"id": "data", "apps": [{"id": "db", "cmd": "run"}]},
+    {"id": "front", "dependencies": ["../data"], "apps": [{"id": "web", "cmd": "run"}]}]})json");
+  CHECK(shop.file("shop_front_web").service.depends_on == Lines{"shop_data_db"});
+  CHECK(shop.file("shop_data_db").service.depends_on.empty());
+}
+
+TEST_CASE("each container of a pod of Marathon has its own mounts, secrets and user", "[import]") {
+  const Converted pod = convert(R"json({"id": "/pod", "user": "nobody",
+    "secrets": {"s": {"source": "key"}}, "volumes": [{"name": "v", "host": "/srv"}], "containers": [
+      {"name": "a", "image": {"id": "a"}, "user": "root", "environment": {"KEY": {"secret": "s"}},
+       "volumeMounts": [{"name": "v", "mountPath": "/v"}]},
+      {"name": "b", "image": {"id": "b"},
+       "volumeMounts": [{"name": "v", "mountPath": "in", "readOnly": true}]}]})json");
+  const TaskSettings& settings = pod.only().settings;
+  CHECK(settings.volumes ==
+        std::vector<VolumeMount>{
+            {.source = "/srv", .target = "/v", .containers = {"."}},
+            {.source = "/srv", .target = "/sandbox/in", .read_only = true, .containers = {"b"}}});
+  CHECK(settings.secrets.at(0).containers == Lines{"."});
+  CHECK(settings.containers.at(0).user == "nobody");
+}
+
 TEST_CASE("files that cannot be imported say why", "[import]") {
   CHECK(error_of("{\"id\": ").starts_with("1:"));
   CHECK(error_of("a: [1\n").find(": ") != std::string::npos);

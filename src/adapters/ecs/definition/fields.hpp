@@ -22,9 +22,9 @@ inline constexpr FieldTable definition_fields{
       {without_effect, "requiresCompatibilities tags ephemeralStorage"},
       {without_effect, "executionRoleArn", "agents fetch images and secrets themselves"},
       {unsupported, "taskRoleArn", "tasks get no AWS credentials; pass keys as secrets"},
-      {unsupported,
-       "pidMode ipcMode proxyConfiguration inferenceAccelerators enableFaultInjection "
-       "trustedExecutionConfiguration"}}}};
+      {unsupported, "proxyConfiguration trustedExecutionConfiguration",
+       "the task would run without this protection", true},
+      {unsupported, "pidMode ipcMode inferenceAccelerators enableFaultInjection"}}}};
 
 inline constexpr FieldTable container_fields{
     "container",

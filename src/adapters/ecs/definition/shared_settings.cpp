@@ -57,8 +57,12 @@ void SharedSettings::read_volume(const Json& item, const std::string& place, Fin
     volume = {.kind = VolumeKind::persistent, .source = name, .shared = true};
   if (docker.text("driver", "local") != "local")
     docker.fatal("driver", "is not supported: use local");
-  if (!docker.truth("autoprovision", true) && volume.kind == VolumeKind::persistent)
+  if (!docker.truth("autoprovision", false) && volume.kind == VolumeKind::persistent)
     required_volumes_.push_back(name);
+  if (!docker.map("driverOpts").empty())
+    docker.fatal(
+        "driverOpts",
+        "is not supported: mount the storage on the agents' machines, and use host.sourcePath");
   docker.skip({"labels"});
   docker.finish();
   volumes_[name] = std::move(volume);

@@ -50,6 +50,9 @@ class AuroraJobReader {
     if (settings_.role.empty()) in_.fatal("role", "is missing");
     job_.job.name = job_name(settings_.role + "-" + in_.text("environment", "devel") + "-" +
                              in_.text("name", task_name));
+    ObjectReader executor(in_, "executor_config");
+    if (executor.text("name", "AuroraExecutor") != "AuroraExecutor")
+      executor.fatal("name", "is not supported: only the processes of Thermos are converted");
     read_kind();
     read_scheduling();
     read_health();
@@ -110,7 +113,7 @@ class AuroraJobReader {
         out += "{{" + name.substr(1) + "}}";
       } else {
         out += "{{" + name + "}}";
-        in.refuse(field, "has {{" + name + "}}, which is not bound");
+        in.fatal(field, "has {{" + name + "}}, which is not bound");
       }
     }
   }
@@ -356,10 +359,12 @@ class AuroraJobReader {
     in.each("volumes", [&](const Json& item, const std::string& at) {
       ObjectReader volume(item, at, in.findings());
       const std::string path = volume.text("container_path");
+      const std::string mode = volume.text("mode", "RW");
+      if (mode != "RW" && mode != "RO") volume.fatal("mode", "is RW or RO");
       settings_.volumes.push_back(
           {.source = volume.text("host_path"),
            .target = path.starts_with('/') ? path : settings_.directory + "/" + path,
-           .read_only = volume.text("mode") == "RO"});
+           .read_only = mode == "RO"});
     });
     if (in.take("parameters") != nullptr) read_parameters(in);
     in.finish();
@@ -381,13 +386,14 @@ class AuroraJobReader {
     const std::size_t mark = value.find(':');
     const std::string rest = value.substr(mark + 1);
     if (name == "volume" && value.starts_with('/') && mark != value.npos) {
+      const auto flags = container::split_at(rest.substr(rest.find(':') + 1), ',');
       settings_.volumes.push_back({.source = value.substr(0, mark),
                                    .target = rest.substr(0, rest.find(':')),
-                                   .read_only = rest.ends_with(":ro")});
+                                   .read_only = std::ranges::count(flags, "ro") > 0});
     } else if (const auto loss = read_run_parameter(name, value, options, settings_,
                                                     stage_.command.environment)) {
-      in.findings().push_back(
-          {in.place_of("name"), loss->what, loss->severity != container::Severity::note});
+      marathon::report_losses({{.severity = loss->severity, .what = loss->what}},
+                              marathon::LossAudience::importer, in.place_of("name"), in.findings());
     }
   }
 

@@ -28,6 +28,11 @@ const Json* value_at(const Json& object, std::string_view path) {
   return value;
 }
 
+std::string text_in_spec(const Json& object, const std::string& field) {
+  const Json* value = value_at(object, "spec/" + field);
+  return value != nullptr && value->is_string() ? value->get<std::string>() : "";
+}
+
 // Where a workload describes its pods; null: the kind runs none.
 const char* place_of_pods(const std::string& kind) {
   if (kind == "Pod") return "";
@@ -116,9 +121,9 @@ void Objects::add_values(const Object& object) {
   } else if (object.kind == "StorageClass") {
     storage_classes_[object.name] = read_storage_class(object);
   } else if (object.kind == "PersistentVolumeClaim") {
-    const Json* modes = value_at(*object.value, "spec/accessModes");
-    shared_claims_[name] = modes != nullptr && modes->is_array() &&
-                           std::ranges::find(*modes, "ReadWriteMany") != modes->end();
+    claims_[name] = object.value;
+  } else if (object.kind == "PersistentVolume") {
+    static_classes_.insert(text_in_spec(*object.value, "storageClassName"));
   }
 }
 
@@ -227,8 +232,21 @@ std::string Objects::secret_name(const std::string& space, const std::string& na
 }
 
 bool Objects::is_shared_claim(const std::string& space, const std::string& name) const {
-  const auto found = shared_claims_.find(space + "/" + name);
-  return found != shared_claims_.end() && found->second;
+  const auto found = claims_.find(space + "/" + name);
+  if (found == claims_.end()) return false;
+  const Json* modes = value_at(*found->second, "spec/accessModes");
+  return modes != nullptr && modes->is_array() &&
+         std::ranges::find(*modes, "ReadWriteMany") != modes->end();
+}
+
+bool Objects::is_existing_claim(const std::string& space, const std::string& name) const {
+  const auto found = claims_.find(space + "/" + name);
+  if (found == claims_.end()) return true;
+  const Json& claim = *found->second;
+  const Json* selector = value_at(claim, "spec/selector");
+  return (selector != nullptr && !selector->empty()) ||
+         !text_in_spec(claim, "volumeName").empty() ||
+         static_classes_.contains(text_in_spec(claim, "storageClassName"));
 }
 
 const ExternalVolume* Objects::storage_class(const std::string& name) const {

@@ -67,6 +67,8 @@ class Objects {
                           const std::string& key) const;
   // True if several machines' pods may write to the volume of this claim.
   bool is_shared_claim(const std::string& space, const std::string& name) const;
+  // True if the claim stands for existing data: no file defines it, or it binds a PersistentVolume.
+  bool is_existing_claim(const std::string& space, const std::string& name) const;
   // Null: it is in no file. One without a driver has no CSI plug-in.
   const ExternalVolume* storage_class(const std::string& name) const;
 
@@ -93,7 +95,8 @@ class Objects {
   std::map<std::string, Texts> secrets_;
   std::map<std::string, Texts> links_;                           // By namespace.
   std::map<std::string, std::set<std::string>> service_spaces_;  // By the Service's name.
-  std::map<std::string, bool> shared_claims_;
+  std::map<std::string, const Json*> claims_;
+  std::set<std::string> static_classes_;  // The storage classes of PersistentVolumes.
   std::map<std::string, ExternalVolume> storage_classes_;  // They have no namespace.
   std::unordered_map<std::string, std::vector<std::size_t>> by_label_;
   std::set<std::string> pod_spaces_;  // Also of hooks that are left out.

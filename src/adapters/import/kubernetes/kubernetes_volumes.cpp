@@ -123,6 +123,7 @@ void read_volume(const Json& item, const std::string& place, PodContext& pod) {
                    .source = volume_of_claim(source, pod),
                    .read_only = claim.truth("readOnly", false),
                    .shared = is_shared};
+    known.mount.keep = known.mount.must_exist = pod.objects.is_existing_claim(pod.space(), source);
     if (pod.stage.settings.ordered) {
       claim.refuse("claimName",
                    "became a volume of each machine; add a placement rule for one machine, so that "
@@ -246,6 +247,9 @@ void read_mounts(FieldReader<container_fields>& in, PodContext& pod) {
     mount.target = path;
     mount.read_only = mount.read_only || is_read_only;
     if (!sub_path.empty()) set_sub_path(one, sub_path, mount, pod.is_application);
+    // The deployment of an application finds out whether the volume is missing.
+    if (mount.must_exist && !pod.is_application)
+      tell_required_volume(mount.source, at, pod.findings);
     add_for_container(pod.stage.settings.volumes, std::move(mount), pod.container);
   });
   for (auto& [path, use] : files) {

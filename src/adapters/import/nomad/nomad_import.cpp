@@ -324,15 +324,15 @@ class JobReader {
     blocks(in, "volume", [&](const Json& one, const std::string& at) {
       FieldReader<volume_fields> volume(one, at, findings_);
       const std::string name = volume.text("name");
-      const std::string type = volume.text("type", "host");
+      volume.take("type");  // Nomad creates neither host volumes nor CSI volumes for a job.
       const std::string source = job_name(volume.text("source", name));
-      volume.take("read_only");
-      group.volumes[name] = source;
-      findings_.push_back({at, "became the persistent volume " + source +
-                                   ", which is empty at first" +
-                                   std::string(type == "host" ? ""
-                                                              : "; Nomad keeps it on another "
-                                                                "storage system")});
+      group.volumes[name] = {.kind = VolumeKind::persistent,
+                             .source = source,
+                             .read_only = volume.truth("read_only", false),
+                             .shared = true,
+                             .keep = true,
+                             .must_exist = true};
+      tell_required_volume(source, at, findings_);
     });
   }
 

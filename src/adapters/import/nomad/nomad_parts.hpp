@@ -36,10 +36,10 @@ struct Group {
   Findings& findings;
   Texts meta{};
   std::vector<Port> ports{};
-  bool is_private = false;  // It has a network of its own.
-  Texts volumes{};          // Names of volumes -> sources.
-  Texts values{};           // Names of secrets -> texts of templates.
-  Texts services{};         // Names of services -> labels of their ports.
+  bool is_private = false;                       // It has a network of its own.
+  std::map<std::string, VolumeMount> volumes{};  // By name; they have no targets yet.
+  Texts values{};                                // Names of secrets -> texts of templates.
+  Texts services{};                              // Names of services -> labels of their ports.
   std::vector<TaskOptions> options{};
 };
 

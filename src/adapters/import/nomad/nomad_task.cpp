@@ -422,11 +422,9 @@ class TaskReader {
       const std::string target = in.text("destination");
       const bool is_read_only = in.truth("read_only", false);
       if (volume == group_.volumes.end()) return in.fatal("volume", "names no volume of the group");
-      settings_.volumes.push_back({.kind = VolumeKind::persistent,
-                                   .source = volume->second,
-                                   .target = target,
-                                   .read_only = is_read_only,
-                                   .shared = true});
+      VolumeMount& mount = settings_.volumes.emplace_back(volume->second);
+      mount.target = target;
+      mount.read_only = mount.read_only || is_read_only;
     });
   }
 

@@ -15,7 +15,7 @@ void read_command(ObjectReader& app, StageSpec& stage) {
   const std::string cmd = app.text("cmd");
   const std::vector<std::string> args = app.texts("args");
   const bool has_image = !stage.settings.image.empty();
-  if (!cmd.empty() && !args.empty()) return app.refuse("args", "is given together with cmd");
+  if (!cmd.empty() && !args.empty()) return app.fatal("args", "is given together with cmd");
   if (cmd.empty() && args.empty() && !has_image) {
     return app.refuse("cmd", "is missing; an app needs cmd, args or a container with an image");
   }
@@ -84,7 +84,7 @@ void keep_volumes(FieldReader<app_fields>& app, bool is_resident, Conversion& to
 void read_fixed_fields(ObjectReader& app) {
   const std::string executor = app.text("executor");
   if (!executor.empty() && executor != "//cmd") {
-    app.refuse("executor", "names an executor; apps run only as commands and in containers");
+    app.fatal("executor", "names an executor; apps run only as commands and in containers");
   }
   if (app.truth("tty", false)) app.refuse("tty", "is true, but tasks get no terminal");
   const std::string selection = app.text("killSelection", "YOUNGEST_FIRST");

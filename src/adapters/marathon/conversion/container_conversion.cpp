@@ -11,6 +11,7 @@
 #include "adapters/marathon/option_findings.hpp"
 #include "adapters/mesos/fetching.hpp"
 #include "base/task/task_ports.hpp"
+#include "base/text/lower_case.hpp"
 
 namespace cluster::marathon {
 namespace {
@@ -39,12 +40,12 @@ class VolumeReader {
       mount.target = (settings_.image.empty() ? "/" : mounted_sandbox) + relative_path(path);
     }
     const std::string mode = volume.text("mode", "RW");
-    if (mode != "RW" && mode != "RO") volume.refuse("mode", "is RW or RO");
+    if (mode != "RW" && mode != "RO") volume.fatal("mode", "is RW or RO");
     mount.read_only = mode == "RO";
     const std::string host_path = volume.text("hostPath");
     if (const std::string secret = volume.text("secret"); !secret.empty()) {
       const auto known = to_.secrets.find(secret);
-      if (known == to_.secrets.end()) return volume.refuse("secret", "names no entry of secrets");
+      if (known == to_.secrets.end()) return volume.fatal("secret", "names no entry of secrets");
       settings_.secrets.push_back({.name = known->second, .file = mount.target});
     } else if (volume.has("persistent")) {
       FieldReader<persistent_fields> its(volume, "persistent");
@@ -57,9 +58,9 @@ class VolumeReader {
       if (!path.starts_with('/')) persistent_.emplace(relative_path(path), mount.target);
       settings_.volumes.push_back(std::move(mount));
     } else if (volume.take("external") != nullptr) {
-      volume.refuse("external", "is a volume of another storage system, which is not supported");
+      volume.fatal("external", "is a volume of another storage system, which is not supported");
     } else if (host_path.empty()) {
-      volume.refuse("hostPath", "is missing");
+      volume.fatal("hostPath", "is missing");
     } else {
       mount.kind = host_path.starts_with('/') ? VolumeKind::host : VolumeKind::sandbox;
       mount.source = host_path;
@@ -98,7 +99,7 @@ void read_address(FieldReader<app_fields>& app, Conversion& to) {
   NetworkSettings& network = to.stage.settings.network;
   network.mode = NetworkMode::cni;
   network.name = address.text("networkName");
-  if (network.name.empty()) address.refuse("networkName", "is missing; name the network");
+  if (network.name.empty()) address.fatal("networkName", "is missing; name the network");
   FieldReader<discovery_fields> discovery(address, "discovery");
   discovery.each("ports", [&](const Json& item, const std::string& place) {
     FieldReader<discovered_port_fields> port(item, place, to.findings);
@@ -112,13 +113,15 @@ void read_address(FieldReader<app_fields>& app, Conversion& to) {
 
 void choose_mode(FieldReader<app_fields>& app, FieldReader<docker_fields>& docker, Conversion& to) {
   NetworkSettings& network = to.stage.settings.network;
-  const std::string old = docker.text("network");  // Versions before 1.5 have this field.
+  const std::string old = upper_case(docker.text("network"));  // Versions before 1.5 have it.
+  if (!old.empty() && !has_word("HOST BRIDGE USER NONE", old))
+    docker.fatal("network", "is HOST, BRIDGE, USER or NONE");
   if (old == "BRIDGE") network.mode = NetworkMode::bridge;
   if (old == "NONE") network.mode = NetworkMode::none;
   const Json* address = app.take("ipAddress");
   if (address != nullptr && *address != Json::object()) read_address(app, to);
   if (old == "USER" && network.name.empty()) {
-    docker.refuse("network", "is USER; name the network in networks");
+    docker.fatal("network", "is USER; name the network in networks");
   }
   std::size_t count = 0;
   app.each("networks", [&](const Json& item, const std::string& place) {
@@ -131,9 +134,9 @@ void choose_mode(FieldReader<app_fields>& app, FieldReader<docker_fields>& docke
       network.mode = NetworkMode::bridge;
     } else if (mode == "container") {
       network.mode = NetworkMode::cni;
-      if (network.name.empty()) one.refuse("name", "is missing");
+      if (network.name.empty()) one.fatal("name", "is missing");
     } else {
-      one.refuse("mode", "is host, container or container/bridge");
+      one.fatal("mode", "is host, container or container/bridge");
     }
     if (network.mode != NetworkMode::cni) network.name.clear();
     if (++count == 2) to.findings.push_back({place, "is a second network; a task has one"});
@@ -256,7 +259,7 @@ void read_container(FieldReader<app_fields>& app, Conversion& to) {
   FieldReader<docker_fields> docker(container, "docker");
   settings.image = docker.text("image");
   if (settings.image.empty() && (has_docker || type == "DOCKER")) {
-    docker.refuse("image", "is missing");
+    docker.fatal("image", "is missing");
   }
   container::ContainerOptions options{.model = container::ProcessModel::native,
                                       .privileged = docker.truth("privileged", false)};

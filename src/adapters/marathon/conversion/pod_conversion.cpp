@@ -7,6 +7,7 @@
 
 #include "adapters/marathon/conversion/conversion_parts.hpp"
 #include "adapters/marathon/path_id.hpp"
+#include "base/task/container_selection.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster::marathon {
@@ -111,17 +112,19 @@ PodVolumes read_pod_volumes(ObjectReader& pod, Conversion& to) {
   return volumes;
 }
 
-void read_mounts(ObjectReader& container, const PodVolumes& volumes, Conversion& to) {
+// `owner` selects the container. It is empty without images, where all share the sandbox.
+void read_mounts(ObjectReader& container, const PodVolumes& volumes, const std::string& owner,
+                 Conversion& to) {
   auto& mounts = to.stage.settings.volumes;
   container.each("volumeMounts", [&](const Json& item, const std::string& place) {
     FieldReader<mount_fields> reader(item, place, to.findings);
     const auto volume = volumes.find(reader.text("name"));
-    if (volume == volumes.end()) return reader.refuse("name", "names no volume of the pod");
+    if (volume == volumes.end()) return reader.fatal("name", "names no volume of the pod");
     VolumeMount mount = volume->second;
     mount.target = reader.text("mountPath");
-    if (!mount.target.starts_with('/')) mount.target.insert(0, "/");
+    if (!mount.target.starts_with('/')) mount.target.insert(0, owner.empty() ? "/" : "/sandbox/");
     mount.read_only = reader.truth("readOnly", false);
-    // All containers of a task see its volumes at the same paths.
+    if (!owner.empty()) return add_for_container(mounts, std::move(mount), owner);
     if (std::ranges::find(mounts, mount) == mounts.end()) mounts.push_back(std::move(mount));
   });
 }
@@ -141,7 +144,7 @@ std::string read_image(ObjectReader& container, Findings& findings) {
   const Json* object = container.take("image");
   if (object == nullptr) return {};
   FieldReader<pod_image_fields> image(*object, container.place_of("image"), findings);
-  if (image.text("kind", "DOCKER") != "DOCKER") image.refuse("kind", "is DOCKER");
+  if (image.text("kind", "DOCKER") != "DOCKER") image.fatal("kind", "is DOCKER");
   return image.text("id");
 }
 
@@ -160,8 +163,14 @@ void read_pod_container(const Json& item, const std::string& place, bool is_firs
     has_entrypoint = !exec.truth("overrideEntrypoint", !container.command.empty());
   }
   add_resources(in, to);
+  const bool has_image = !(is_first ? container.image : stage.settings.image).empty();
+  const std::string owner = !has_image ? "" : is_first ? main_container : container.name;
+  std::vector<SecretUse>& secrets = stage.settings.secrets;
+  const std::size_t secrets_of_others = secrets.size();
   read_environment(in, "environment", container.environment, to);
-  read_mounts(in, volumes, to);
+  for (std::size_t i = secrets_of_others; has_image && i < secrets.size(); ++i)
+    secrets[i].containers = {owner};
+  read_mounts(in, volumes, owner, to);
   read_pod_check(in, container.checks, to);
   if (const Json* object = in.take("lifecycle")) {
     FieldReader<lifecycle_fields> lifecycle(*object, in.place_of("lifecycle"), to.findings);
@@ -170,7 +179,6 @@ void read_pod_container(const Json& item, const std::string& place, bool is_firs
   read_downloads(in, "artifacts", to);  // All containers share the sandbox.
   in.take("endpoints");
   if (!is_first) {
-    const bool has_image = !stage.settings.image.empty();
     if (container.image.empty() && has_image) {
       to.findings.push_back({place, "has no image, so it runs in that of the first one", false});
     }
@@ -219,7 +227,7 @@ ConvertedService convert_pod(const Json& pod) {
                 .findings = result.findings};
 
   read_secrets(in, to);
-  stage.settings.user = in.text("user");
+  const std::string user = stage.settings.user = in.text("user");
   if (const Json* object = in.take("scaling")) {
     FieldReader<scaling_fields> scaling(*object, in.place_of("scaling"), to.findings);
     if (scaling.text("kind", "fixed") != "fixed") scaling.refuse("kind", "is fixed");
@@ -239,6 +247,13 @@ ConvertedService convert_pod(const Json& pod) {
     read_pod_container(item, place, count++ == 0, volumes, to);
   });
   if (count == 0) in.refuse("containers", "is missing; a pod has at least one container");
+  simplify_selections(stage.settings);
+  // The task has the user of the first container, which the others must not inherit.
+  for (TaskContainer& other : stage.settings.containers) {
+    if (!other.user.empty() || user == stage.settings.user) continue;
+    other.user = user;
+    other.own_privileges = user.empty() && !other.image.empty();  // It gets its image's user.
+  }
   read_scheduling(in, to);
 
   auto& environment = stage.command.environment;

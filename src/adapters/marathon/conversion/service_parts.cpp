@@ -90,7 +90,7 @@ std::string marathon_number(double value) {
 void read_secrets(ObjectReader& in, Conversion& to) {
   const Json* secrets = in.take("secrets");
   if (secrets == nullptr) return;
-  if (!secrets->is_object()) return in.refuse("secrets", "is an object");
+  if (!secrets->is_object()) return in.fatal("secrets", "is an object");
   for (const auto& [name, secret] : secrets->items()) {
     FieldReader<secret_fields> one(secret, pointer(in.place_of("secrets"), name), to.findings);
     std::string source = one.text("source");
@@ -106,14 +106,14 @@ void read_constraints(ObjectReader& in, Conversion& to) {
     auto [field, name, value] = parts_of_constraint(item);
     const auto known = std::ranges::find(known_operators, name, &KnownOperator::name);
     if (field.empty() || known == known_operators.end()) {
-      to.findings.push_back(
-          {place,
-           "is no constraint; write [\"hostname\", \"UNIQUE\"], or another of CLUSTER, "
-           "GROUP_BY, LIKE, UNLIKE, MAX_PER and IS"});
+      to.findings.push_back(fatal_finding(
+          place,
+          "is no constraint; write [\"hostname\", \"UNIQUE\"], or another of CLUSTER, "
+          "GROUP_BY, LIKE, UNLIKE, MAX_PER and IS"));
       return;
     }
     if (known->needs_value && value.empty()) {
-      to.findings.push_back({place, "needs a value after " + name});
+      to.findings.push_back(fatal_finding(place, "needs a value after " + name));
       return;
     }
     if (field.starts_with('@')) field.erase(0, 1);  // "@hostname", "@region", "@zone"
@@ -168,10 +168,10 @@ void read_roles(ObjectReader& in, ObjectReader& placement, Conversion& to) {
   // Marathon's own role is the default, and no other can be accepted. In DC/OS it is slave_public.
   if (!is_named) role = accepted.front();
   if (std::string problem = rules::problem_of_role(role); !problem.empty())
-    return (is_named ? in : placement).refuse(is_named ? "role" : field, "is invalid: " + problem);
+    return (is_named ? in : placement).fatal(is_named ? "role" : field, "is invalid: " + problem);
   for (const std::string& other : accepted) {
     if (other != role)
-      placement.refuse(field, "has " + other + ", but may have only \"*\" and the role " + role);
+      placement.fatal(field, "has " + other + ", but may have only \"*\" and the role " + role);
   }
   TaskSettings& settings = to.stage.settings;
   settings.role = std::move(role);
@@ -184,7 +184,7 @@ void read_dependencies(ObjectReader& in, const std::string& id, Conversion& to) 
   for (const std::string& other : in.texts("dependencies")) {
     const std::string whole = absolute_id(other, group_of(id));
     if (std::string problem = problem_of_id(whole); !problem.empty()) {
-      in.refuse("dependencies", "has " + problem);
+      in.fatal("dependencies", "has " + problem);
       continue;
     }
     to.settings.depends_on.push_back(service_of(whole));
@@ -211,20 +211,20 @@ void read_environment(ObjectReader& in, std::string_view field,
                       std::map<std::string, std::string>& environment, Conversion& to) {
   const Json* variables = in.take(field);
   if (variables == nullptr) return;
-  if (!variables->is_object()) return in.refuse(field, "is an object");
+  if (!variables->is_object()) return in.fatal(field, "is an object");
   for (const auto& [name, value] : variables->items()) {
     const std::string place = pointer(in.place_of(field), name);
     if (!value.is_object()) {
-      if (value.is_array()) to.findings.push_back({place, "is a text"});
+      if (value.is_array()) to.findings.push_back(fatal_finding(place, "is a text"));
       if (!value.is_structured() && !value.is_null()) environment[name] = text_of(value);
       continue;
     }
     FieldReader<secret_reference_fields> reference(value, place, to.findings);
     const auto secret = to.secrets.find(reference.text("secret"));
     if (secret == to.secrets.end()) {
-      reference.refuse("secret", "names no entry of secrets");
+      reference.fatal("secret", "names no entry of secrets");
     } else if (constexpr std::size_t size_max = 1024; secret->second.size() > size_max) {
-      reference.refuse("secret", "has a source that is too long");  // Each variable would copy it.
+      reference.fatal("secret", "has a source that is too long");  // Each variable would copy it.
     } else {
       to.stage.settings.secrets.push_back({.name = secret->second, .variable = name});
     }
