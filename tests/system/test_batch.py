@@ -77,7 +77,7 @@ class BatchTest(ClusterTest):
 
         os.mkdir(target)
         self.assertIn("the handler on-failure has run", self.cluster("retry", "sales").stderr)
-        retried = self.cluster("retry", "sales", "--stage", "publish", "--wait", timeout=120, check=True)
+        retried = self.cluster("retry", "sales", "--stage", "on-failure", "--wait", timeout=120, check=True)
         self.assertEqual(retried.stdout.strip(), job)
         self.assertEqual(self.read(f"{target}/report.txt"), "5050\n" * 3)
         self.assertEqual(self.stages(job)["on-failure"]["outcome"], "skipped")

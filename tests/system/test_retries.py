@@ -1,5 +1,6 @@
 """A team's member corrects, holds and throttles batches, and finds their tasks by input."""
 import json
+import re
 
 import team_cluster
 from harness import until
@@ -87,13 +88,13 @@ class RetriesTest(team_cluster.TeamTest):
         self.assertIn("running_max 0 instead of 1", notes)
         self.assertEqual(self.results(job), {"x": "friday"})
 
-    def test_a_retry_after_a_clean_up_must_name_a_stage(self) -> None:
+    def test_a_retry_after_a_clean_up_repeats_the_earlier_stages_or_names_it(self) -> None:
         stages = [{"name": "lock", "shell": "true"},
                   {"name": "work", "after": ["lock"], "shell": "test $CLUSTER_ATTEMPT = 3"},
                   {"name": "unlock", "after": ["work"], "when": "ended", "shell": "true"}]
         job = self.submit(json.dumps({"name": "locked", "stage": [SMALL | stage for stage in stages]}))
         self.ended(job)
-        for options in [], ["--only", "work"], ["--mem", "48"]:
+        for options in [], ["--only", "work"], ["--mem", "48"], ["--stage", "work"]:
             self.assertIn("the clean-up unlock has run", self.alice.refused("retry", job, *options))
 
         self.alice("retry", job, "--stage", "unlock")
@@ -103,13 +104,32 @@ class RetriesTest(team_cluster.TeamTest):
         attempts = [row["id"].split(".")[1] for row in self.alice.json("tasks", "--job", job)]
         self.assertEqual([attempts.count(name) for name in ("lock", "work", "unlock")], [2, 3, 3])
 
+    def test_the_refusal_of_a_late_stage_names_commands_that_work(self) -> None:
+        stages = [{"name": "left", "shell": "true"}, {"name": "right", "shell": "true"},
+                  {"name": "middle", "after": ["left"], "shell": "true"},
+                  {"name": "work", "after": ["middle", "right"], "array": "1-2", "shell": "true"},
+                  {"name": "clean", "after": ["work"], "when": "ended", "shell": "true"}]
+        job = self.submit(json.dumps({"name": "late", "stage": [SMALL | stage for stage in stages]}))
+        self.assertEqual(self.ended(job)["state"], "succeeded")
+        for options in ["left"], ["middle,right"], ["work", "--index", "1"], ["work"]:
+            refusal = self.alice.refused("retry", job, "--stage", *options)
+            self.assertIn(f"`cluster retry {job} --stage left,right`", refusal)
+        self.assertIn("did you mean 'right'", self.alice.refused("retry", job, "--stage", "left,rihgt"))
+
+        for named in re.findall(r"--stage ([\w,]+)", refusal):
+            self.alice("retry", job, "--stage", named, "--wait")
+
+        attempts = [row["id"].split(".")[1] for row in self.alice.json("tasks", "--job", job)]
+        self.assertEqual([attempts.count(stage["name"]) for stage in stages], [2, 2, 2, 6, 3])
+
     def test_a_retry_after_a_handler_must_name_a_stage(self) -> None:
         stages = [{"name": "setup", "shell": "true"},
                   {"name": "work", "after": ["setup"], "shell": "test $CLUSTER_ATTEMPT = 2"},
                   {"name": "undo", "after": ["work"], "when": "failed", "shell": "true"}]
         job = self.submit(json.dumps({"name": "undone", "stage": [SMALL | stage for stage in stages]}))
         self.ended(job)
-        self.assertIn("the handler undo has run", self.alice.refused("retry", job))
+        for options in [], ["--stage", "work"]:
+            self.assertIn("the handler undo has run", self.alice.refused("retry", job, *options))
 
         self.alice("retry", job, "--stage", "undo", "--wait")
 

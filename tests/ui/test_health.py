@@ -1,5 +1,6 @@
 """Colours and banners show health and its cause; the terminal and the secrets work, with their permissions."""
 
+import json
 import os
 import pathlib
 import sys
@@ -92,6 +93,21 @@ class Health(unittest.TestCase):
         self.assertNotIn("with exit code 137", self.page.text())
         self.page.click_text("Read its output")
         self.page.see("The task ran out of memory")
+
+    def test_a_retry_after_a_clean_up_asks_what_it_has_undone(self) -> None:
+        stages = [{"name": "setup", "shell": "true"},
+                  {"name": "work", "after": ["setup"], "shell": "test $CLUSTER_ATTEMPT = 3"},
+                  {"name": "clean", "after": ["work"], "when": "ended", "shell": "true"}]
+        job = self.cluster("submit", "--wait", "-", input=json.dumps({"name": "undone", "stage": stages})).stdout.strip()
+        for choice, code, setups in ("Keep them", 1, 1), ("Run all stages again", 0, 2):
+            self.log_in("local", "jobs/" + job)
+            self.page.click_text("Retry")
+            self.page.see("clean may have undone")
+            self.page.click(f"//dialog//option[contains(., '{choice}')]")
+            self.page.click("dialog .primary")
+            self.page.see("undone continues.")
+            self.assertEqual(self.cluster("wait", job).returncode, code)
+            self.assertEqual(sum(".setup." in task["id"] for task in self.cluster.tasks(job)), setups)
 
     def test_the_overview_tells_reserved_from_used_memory(self) -> None:
         self.log_in("victor", "")

@@ -9,6 +9,7 @@ import { adviceFor } from "./basics.js";
  * @property {string} value The value at first.
  * @property {string} [type] "number"; text otherwise.
  * @property {string} [step] "any" for numbers that need not be whole.
+ * @property {{value: string, text: string}[]} [choices] The user must pick one of these.
  */
 /**
  * @typedef {object} DialogOptions
@@ -22,20 +23,25 @@ import { adviceFor } from "./basics.js";
  */
 
 /** @param {Input} input @param {(value: string) => void} changed */
-function inputOf({ label, value, type, step }, changed) {
+function inputOf({ label, value, type, step, choices }, changed) {
+  const common = { id: "dialog-input", autofocus: true, required: true };
+  const report = (/** @type {Event} */ event) => changed(/** @type {HTMLInputElement} */ (event.target).value);
   return [
     h("label", { for: "dialog-input" }, label),
-    h("input", {
-      id: "dialog-input",
-      autofocus: true,
-      required: true,
-      value,
-      type: type ?? "text",
-      step: step ?? null,
-      min: type === "number" ? "0" : null,
-      oninput: (/** @type {Event} */ event) =>
-        changed(/** @type {HTMLInputElement} */ (event.target).value),
-    }),
+    choices
+      ? h(
+          "select",
+          { ...common, onchange: report },
+          [{ value: "", text: "Choose…" }, ...choices].map((one) => h("option", { value: one.value }, one.text)),
+        )
+      : h("input", {
+          ...common,
+          value,
+          type: type ?? "text",
+          step: step ?? null,
+          min: type === "number" ? "0" : null,
+          oninput: report,
+        }),
   ];
 }
 

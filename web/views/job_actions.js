@@ -23,6 +23,29 @@ function buttonOf(job, page, { verb, done, ...more }) {
   );
 }
 
+/**
+ * Only the user knows what a clean-up or handler has undone, so a retry after one asks for that.
+ * @param {Stage[]} stages @param {string[]} named These run again in any case.
+ * @returns {Change["input"]}
+ */
+function choiceAfterCleanup(stages, named) {
+  const work = stages.filter(({ when }) => when !== "ended" && when !== "failed");
+  const cleanups = stages.filter((one) => !work.includes(one) && one.began_at).map(({ name }) => name);
+  const first = work.filter(({ after }) => !after?.length).map(({ name }) => name);
+  if (cleanups.length === 0 || !work.some(({ succeeded }) => succeeded > 0)) return undefined;
+  if (cleanups.some((name) => named.includes(name)) || first.every((name) => named.includes(name))) return undefined;
+  const listWith = (/** @type {string[]} */ names) => [...new Set([...named, ...names])].join(",");
+  return {
+    name: "stage",
+    label: `${cleanups.join(", ")} may have undone stages that have succeeded`,
+    value: "",
+    choices: [
+      { value: listWith(first), text: "Run all stages again" },
+      { value: listWith(cleanups), text: "Keep them: their work is intact" },
+    ],
+  };
+}
+
 /** @param {Job} job @returns {Change[]} */
 function changesOf({ kind, state, service, held, waiting, launched, stages = [] }) {
   if (service) return []; // The versions of a service change only with it.
@@ -34,7 +57,8 @@ function changesOf({ kind, state, service, held, waiting, launched, stages = [] 
   }
   if (state !== "active") {
     const effect = "What has not succeeded runs again, and so do the stages that come after it.";
-    return kind === "batch" && state !== "succeeded" ? [{ label: "Retry", verb: "retry", done: "continues", effect }] : [];
+    if (kind !== "batch" || state === "succeeded") return [];
+    return [{ label: "Retry", verb: "retry", done: "continues", effect, input: choiceAfterCleanup(stages, []) }];
   }
   const afterwards = kind === "batch" ? "You can retry it later." : "It cannot be continued; run it again instead.";
   const stop = {
@@ -78,6 +102,7 @@ export function stageButton(job, { name, waiting, launched, settings = {} }, pag
     label: "Run again from here",
     verb: "retry",
     body: { stage: name },
+    input: choiceAfterCleanup(job.stages ?? [], [name]),
     done: `continues with ${name}`,
     question: `Run ${name} again?`,
     effect:

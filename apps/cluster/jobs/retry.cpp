@@ -198,7 +198,7 @@ void add_retry(CliCommand program) {
       .required();
   command
       .option("--stage", options->rerun.stage,
-              "Also run this stage again, and all that come after it, although they succeeded")
+              "STAGE,...: also run these again, and all after them, although they succeeded")
       .not_empty();
   add_rerun_options(command, *options);
   command.flag("--followers", options->followers,

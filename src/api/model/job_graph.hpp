@@ -2,8 +2,12 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
 #include <vector>
 
+#include "api/model/batch_changes.hpp"
 #include "api/model/records.hpp"
 
 namespace cluster {
@@ -30,9 +34,24 @@ inline bool starts_without_lost_inputs(const JobRecord& job, std::uint32_t stage
   return job.is_stopped || job.spec.stages[stage].settings.when == StageCondition::failed;
 }
 
-// Returns a clean-up or handler of an ended batch that may have removed what a retry relies on, or
-// null. Nothing is at risk if no work has succeeded, or if the rest was to follow that stage.
-const StageSpec* cleanup_before_retry(const JobRecord&);
+// True if the job pins the images with which its first tasks start. The versions of deployed
+// services have their digests in the service's document instead.
+inline bool pins_first_images(const JobRecord& job) {
+  return !job.stages.empty() || (job.has_safe_defaults && job.spec.service.empty());
+}
+
+// Splits the `stage` of a retry, which has names with commas between them.
+std::vector<std::string> stages_in_list(std::string_view list);
+
+// A retry would keep work that a clean-up or handler may have undone.
+struct RetryRisk {
+  const StageSpec* cleanup = nullptr;
+  std::vector<std::string> stages{};  // A retry that names these repeats all such work.
+};
+// There is no risk if the retry names a clean-up that has run: that is how its user says that the
+// kept work is intact. Neither is there one if the repeated work was to follow the clean-up.
+std::optional<RetryRisk> risk_of_retry(const JobRecord&, const std::vector<std::string>& named,
+                                       const std::vector<ChosenTasks>&);
 
 // True if the end of this job lets another one begin that comes after it with this condition.
 bool meets_condition(const JobRecord& ended, StageCondition);

@@ -8,6 +8,7 @@
 
 #include "api/lists/job_lists.hpp"
 #include "api/lists/job_search.hpp"
+#include "api/model/job_graph.hpp"
 #include "api/model/job_network.hpp"
 #include "api/wire/task_messages.hpp"
 #include "base/reasons/reasons.hpp"
@@ -208,8 +209,9 @@ Op<JobHandle> retry_named_job(Call call, std::string name, StageOptions from,
     if (!jobs) co_return jobs.error();
     job = std::move(jobs->back());
   }
-  if (!call.is_literal() && !from.stage.empty()) {
-    if (const auto stage = find_stage(job.spec, from.stage); !stage) co_return stage.error();
+  for (const std::string& named : stages_in_list(from.stage)) {
+    const auto stage = find_stage(job.spec, named);
+    if (!stage && !call.is_literal()) co_return stage.error();
   }
   JobHandle handle{.id = job.spec.id.value()};
   const wire::RetryJobRequest retry{.job = job.spec.id, .stage = from.stage};

@@ -8,6 +8,7 @@
 
 #include "api/calendar/deadline.hpp"
 #include "api/jobfile/job_defaults.hpp"
+#include "api/model/job_graph.hpp"
 #include "api/model/project_scope.hpp"
 #include "api/model/task_counts.hpp"
 #include "api/wire/spec_codec.hpp"
@@ -69,7 +70,7 @@ Result<JobSpec> spec_in_place_of(const JobSpec& stored, JobSpec given, WallTime 
 
 Result<std::set<std::uint32_t>> stages_named_by(const RerunOptions& rerun, const JobSpec& spec) {
   std::set<std::string> names(rerun.only.begin(), rerun.only.end());
-  if (!rerun.stage.empty()) names.insert(rerun.stage);
+  for (const std::string& name : stages_in_list(rerun.stage)) names.insert(name);
   std::set<std::uint32_t> numbers;
   for (std::uint32_t i = 0; i < spec.stages.size(); ++i) {
     if (names.erase(spec.stages[i].name) > 0) numbers.insert(i);

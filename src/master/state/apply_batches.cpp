@@ -226,10 +226,11 @@ void RegistryApply::on(const FailJob& command) {
 // those of which a part has succeeded go on in any case.
 void RegistryApply::review_stages(const JobId& id, const std::string& named, WallTime at) {
   const JobRecord& job = *state_.find(id);
+  const std::vector<std::string> names = stages_in_list(named);
   EndedStages ended;
   for (std::uint32_t i = 0; i < job.stages.size(); ++i) {
     if (job.stages[i].outcome != Outcome::open || has_stage_begun(job, i)) continue;
-    if (job.spec.stages[i].name == named) continue;
+    if (std::ranges::count(names, job.spec.stages[i].name) > 0) continue;
     if (const auto its = end_of_waiting(job, i)) ended.push_back(*its);
   }
   if (!ended.empty()) end_stages(id, std::move(ended), at);

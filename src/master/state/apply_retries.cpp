@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "api/model/format.hpp"
+#include "api/model/job_graph.hpp"
 #include "master/state/apply.hpp"
 
 namespace cluster {
@@ -59,7 +60,7 @@ std::string problem_of_kept_ends(const JobSpec& stored, const JobRecord& job) {
     for (std::uint32_t index = 0; index < job.tasks[i].size(); ++index) {
       if (job.tasks[i][index].state == JobTask::State::waiting) continue;
       if (changed.empty() && input_of(is, index) == input_of(was, index)) continue;
-      return "task " + std::to_string(index) + input_note(was, index) + " of stage " + is.name +
+      return "task " + std::to_string(index) + " of stage " + is.name +
              " would not run again, but its " + (changed.empty() ? "input" : changed) +
              " changed; name that stage to run all of it again (--stage)";
     }
@@ -96,8 +97,12 @@ void for_each_choice(const JobRecord& job, std::uint32_t stage, const RerunJob& 
   });
 }
 
+bool is_named_by(const RerunJob& command, const StageSpec& stage) {
+  return ("," + command.stage + ",").find("," + stage.name + ",") != std::string::npos;
+}
+
 bool has_task_to_retry(const JobRecord& job, std::uint32_t stage, const RerunJob& command) {
-  const bool is_named = job.spec.stages[stage].name == command.stage;
+  const bool is_named = is_named_by(command, job.spec.stages[stage]);
   if (!is_named && is_unneeded(job.stages[stage])) return false;
   bool is_found = false;
   for_each_choice(job, stage, command, [&](std::size_t, const JobTask& task, bool is_chosen) {
@@ -112,7 +117,7 @@ JobTask left_out_of(const RerunJob& command, JobTask task) {
 }
 
 void reopen_stage(JobRecord& job, std::uint32_t stage, const RerunJob& command, bool is_whole) {
-  const bool is_named = job.spec.stages[stage].name == command.stage;
+  const bool is_named = is_named_by(command, job.spec.stages[stage]);
   JobTasks tasks;
   for_each_choice(job, stage, command, [&](std::size_t count, const JobTask& task, bool is_chosen) {
     const bool has_succeeded = task.state == JobTask::State::succeeded;
@@ -209,9 +214,13 @@ std::string RegistryApply::problem_of_retry(const RerunJob& command) const {
                ? "the job has succeeded; name the stage that is to run again"
                : "";
   }
-  const bool is_known = std::ranges::find(job->spec.stages, command.stage, &StageSpec::name) !=
-                        job->spec.stages.end();
-  return is_known ? "" : "the job has no stage " + command.stage;
+  const bool has_lists = state_.format_ >= registry::format_of_safe_defaults;
+  for (const std::string& name :
+       has_lists ? stages_in_list(command.stage) : std::vector{command.stage}) {
+    if (std::ranges::count(job->spec.stages, name, &StageSpec::name) == 0)
+      return "the job has no stage " + name;
+  }
+  return {};
 }
 
 // Lets the chosen tasks run again, with all stages that follow them.

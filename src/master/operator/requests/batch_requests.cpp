@@ -1,10 +1,14 @@
 // Requests that retry, correct, hold and throttle batches.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "api/model/format.hpp"
 #include "api/model/job_graph.hpp"
 #include "api/wire/task_messages.hpp"
 #include "cluster/text.hpp"
@@ -18,18 +22,28 @@
 namespace cluster::operators {
 namespace {
 
+std::string problem_of_named_stages(const ClusterState& state, const JobRecord& job,
+                                    const std::string& list,
+                                    const std::vector<ChosenTasks>& chosen) {
+  std::vector<std::string> named = stages_in_list(list);
+  if (named.size() > 1 && state.format() < registry::format_of_safe_defaults)
+    return "the masters are being upgraded; name only one stage until that is done";
+  const auto risk = risk_of_retry(job, named, chosen);
+  if (!risk) return {};
+  named.push_back(risk->cleanup->name);
+  return fmt::format(
+      "the {0} {1} has run, and may have undone stages that would not run again; "
+      "`cluster retry {2} --stage {3}` repeats them. If their work is intact, name the {0} too: "
+      "--stage {4}",
+      kind_by_condition(*risk->cleanup) == StageKind::cleanup ? "clean-up" : "handler",
+      risk->cleanup->name, job.spec.id.value(), fmt::join(risk->stages, ","),
+      fmt::join(named, ","));
+}
+
 // If it returns false, it has failed the request.
 bool may_run_batch_again(const Call& call, const JobRecord& job, const JobSpec& spec,
-                         const std::string& named_stage) {
-  if (const StageSpec* cleanup = named_stage.empty() ? cleanup_before_retry(job) : nullptr) {
-    const bool is_cleanup = kind_by_condition(*cleanup) == StageKind::cleanup;
-    call.fail(Errc::invalid_argument,
-              (is_cleanup ? "the clean-up " : "the handler ") + cleanup->name +
-                  " has run, and may have undone stages that would not run again; name the first "
-                  "stage that it has undone with --stage, or --stage " +
-                  cleanup->name + " if there is none");
-    return false;
-  }
+                         const std::string& stages, const std::vector<ChosenTasks>& chosen) {
+  if (!call.is_valid(problem_of_named_stages(call.state, job, stages, chosen))) return false;
   if (auto stored = registry::check_uploads(call.state, spec); !stored) {
     call.fail(std::move(stored).error());
     return false;
@@ -52,7 +66,7 @@ void started_jobs(const ClusterState& state, const wire::RetryJobRequest& reques
 void retry_job(const Call& call, const wire::RetryJobRequest& retry) {
   const JobRecord* job = call.state.find(retry.job);
   if (job == nullptr) return call.reply(no_job(retry.job));
-  if (!may_run_batch_again(call, *job, job->spec, retry.stage)) return;
+  if (!may_run_batch_again(call, *job, job->spec, retry.stage, {})) return;
   call.propose("retry job " + retry.job.value(),
                RetryJob{.job = retry.job, .stage = retry.stage, .at = call.at.wall});
 }
@@ -125,7 +139,9 @@ void rerun_job(const Call& call, const wire::RerunJobRequest& rerun) {
     const auto taken = services::problem_of_job_claims(call.state, *rerun.spec);
     if (!taken.empty()) return call.fail(taken.as(Errc::already_exists));
   }
-  if (!may_run_batch_again(call, *job, rerun.spec ? *rerun.spec : job->spec, rerun.stage)) return;
+  if (!may_run_batch_again(call, *job, rerun.spec ? *rerun.spec : job->spec, rerun.stage,
+                           rerun.chosen))
+    return;
   call.propose(audit_text_of_rerun(job->spec, rerun),
                RerunJob{rerun.job, rerun.stage, rerun.chosen, rerun.spec, call.at.wall});
 }

@@ -104,6 +104,7 @@ void add_job_routes(RouteTable& table) {
   table.post("jobs/{id}/retry", "retry_job", "Retry a batch that has ended")
       .note(
           "Runs again what has not succeeded, and also `stage` with all stages after it. "
+          "`stage` may have several names, separated by commas. "
           "`only` (stages), `inputs` and `indexes` choose tasks. `resources`, and the text of a "
           "job "
           "`file` with its `parameters`, correct the job. These also need the permission `view`.")
