@@ -24,6 +24,8 @@ std::uint64_t number_after(const std::string& text, const std::string& name) {
 
 // The kernel records no time of a kill, so that of the agent's report stands in for it.
 bool has_survived(const ExitRecord& end, const std::string& run, std::uint32_t kills) {
+  // A success is in doubt however long ago the kill was, so the agent needs its cause.
+  if (end.kind == ExitRecord::Kind::exited && end.number == 0) return false;
   const std::string path = run + "/" + reported_oom_kills_file;
   struct stat report {};
   if (number_after(read_file(path).value_or(""), "") < kills || ::stat(path.c_str(), &report) != 0)

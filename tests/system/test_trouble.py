@@ -1,6 +1,5 @@
 """Trouble in running tasks shows in events, `why` and `doctor`. Drains and kills spare batches where they can."""
 import pathlib
-import sys
 import unittest
 from typing import Any
 
@@ -108,11 +107,16 @@ failures_max = 1""")
     def test_the_oom_kill_of_a_child_process(self) -> None:
         if "memory" not in self.cluster.json("agents")[0]["isolation"]:
             self.skipTest("this machine does not limit memory")
-        done = self.cluster("run", "--name", "hungry", "--mem", "32", "--", "sh", "-c",
-                            f"{sys.executable} -c 'b\"x\" * 300_000_000'; exit 0", check=True)
-        [event] = self.events("task_oom_killed", "--job", "hungry")
-        for text in (done.stderr, self.output("why", "hungry"), self.output("why", event["task"]), self.doctor()):
+        pipeline = "dd if=/dev/zero bs=300M count=1 | wc -c"
+        done = self.cluster("run", "--mem", "32", "--", "sh", "-c", pipeline)
+        self.assertEqual((done.returncode, done.stdout), (1, "0\n"))
+        self.assertIn("more memory than its limit of 32 MiB", done.stderr)
+
+        self.deploy("hungry", f'mem = 32\nshell = "{pipeline}; exec sleep 600"')
+        [event] = until(lambda: self.events("task_oom_killed", "--job", "hungry"), 30, "the kill is reported")
+        for text in (self.output("why", "hungry"), self.output("why", event["task"]), self.doctor()):
             self.assertIn("ran out of memory and was killed", text)
+        self.assertEqual([task["state"] for task in self.cluster.json("tasks", "hungry")], ["running"])
 
     def test_a_drain_can_be_cancelled_and_lets_a_batch_finish(self) -> None:
         job = self.submit_until("long", 1)

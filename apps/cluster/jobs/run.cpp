@@ -183,16 +183,6 @@ void explain(const Client& client, const JobInfo& job) {
                        job.message.empty() ? "" : ": " + job.message));
 }
 
-void warn_of_oom_kills(const Client& client, const JobInfo& job, const TaskSettings& settings) {
-  const auto history = client.with({.timeout = std::chrono::seconds(2)})
-                           .event_history({.job = job.id, .kind = "task_oom_killed"})
-                           .get();
-  if (!history || history->events.empty()) return;
-  complain(fmt::format(
-      "warning: a process of the command ran out of memory and was killed; give it more with {}",
-      settings.mem_max > 0 ? "--mem-max" : "--mem"));
-}
-
 int schedule_command(const RunOptions& options, const JobSpec& job) {
   if (options.is_connected()) {
     return fail(Error{Errc::invalid_argument,
@@ -246,7 +236,6 @@ int run_command_job(const RunOptions& options, Result<JobSpec> job) {
   if (!end || session.signal() != 0) return 128 + session.signal();
   if (!*end) return fail(end->error());
   const int code = (*end)->exit_code.value_or(1);
-  warn_of_oom_kills(**client, **end, job->stages.front().settings);
   if (code != 0) explain(**client, **end);
   if (code == 127) suggest_upload(job->stages.front());
   return code == 0 && session.has_lost_output() ? 1 : code;

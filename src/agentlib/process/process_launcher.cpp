@@ -300,7 +300,7 @@ void ProcessLauncher::attach(const TaskKey& key, Run& run, const ProcessMark& su
 void ProcessLauncher::settle(const TaskKey& key, Run& run, WallTime ended_at) {
   std::string directory = run_directory(options_.directory, key);
   const auto record = read_exit(directory);
-  if (auto recorded = to_task_end(record)) {
+  if (auto recorded = to_task_end(record, run.is_of_job)) {
     // The start of a task that ended immediately was not reported yet; a failed launch has no
     // start.
     if (recorded->exit && has_started(key, run)) tell_start(key, run);

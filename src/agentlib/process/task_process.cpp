@@ -319,7 +319,7 @@ WallTime time_of_end(const std::string& run_directory) {
                   std::chrono::milliseconds(file.st_mtim.tv_nsec / 1'000'000));
 }
 
-std::optional<TaskEnd> to_task_end(std::optional<ExitRecord> record) {
+std::optional<TaskEnd> to_task_end(std::optional<ExitRecord> record, bool is_of_job) {
   if (!record) return std::nullopt;
   TaskEnd end;
   switch (record->kind) {
@@ -337,11 +337,19 @@ std::optional<TaskEnd> to_task_end(std::optional<ExitRecord> record) {
   }
   end.reason = std::move(record->reason);
   end.message = std::move(record->message);
-  // A task that handled the death of one of its processes has not failed because of it.
-  if (end.exit == TaskExit{}) return end;
+  if (end.exit == TaskExit{}) {
+    // A shell ignores the death of a pipeline's earlier commands, so the exit code proves nothing.
+    // Frameworks judge their own tasks, and a task that was stopped has no result.
+    if (!is_of_job || record->was_stopped || record->oom_kills == 0 || !end.reason.empty())
+      return end;
+    if (record->memory == OutOfMemory::no) record->memory = OutOfMemory::own_limit;
+  }
   if (record->memory == OutOfMemory::own_limit) {
     end.reason = "memory_limit";
-    end.message = "it used more memory than its limit";
+    end.message = end.exit == TaskExit{}
+                      ? "one of its processes ran out of memory and was killed, so its work may "
+                        "be incomplete"
+                      : "it used more memory than its limit";
   }
   if (record->memory == OutOfMemory::machine) {
     end.reason = "machine_memory";

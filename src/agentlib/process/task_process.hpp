@@ -56,7 +56,7 @@ std::optional<TaskEnd> read_end(const std::string& run_directory);
 WallTime time_of_end(const std::string& run_directory);
 // The two steps of `read_end`.
 std::optional<ExitRecord> read_exit(const std::string& run_directory);
-std::optional<TaskEnd> to_task_end(std::optional<ExitRecord> record);
+std::optional<TaskEnd> to_task_end(std::optional<ExitRecord> record, bool is_of_job = false);
 
 // Call it if the supervisor died before its task: kills the task's processes, which it finds by
 // their cgroups, their session, and the sandbox in their environment. Also disconnects its network.

@@ -122,6 +122,28 @@ TEST_CASE("a kill because the machine ran out of memory is not the task's own li
   CHECK(world.seen->oom_kills == 0);
 }
 
+TEST_CASE("a job's task does not succeed after an OOM kill", "[agentlib][process]") {
+  const auto [events, is_of_job, reason] = GENERATE(table<std::string, bool, std::string>({
+      {"oom 0\noom_kill 0\n", true, ""},
+      {"oom 1\noom_kill 1\n", true, "memory_limit"},
+      {"oom 0\noom_kill 1\n", true, "machine_memory"},
+      {"oom 1\noom_kill 1\n", false, ""},
+  }));
+  TestDirectory counts;
+  std::ofstream(counts.path() + "/memory.events") << events;
+  LauncherWorld world;
+  world.use(std::make_unique<PlayedCgroups>(counts.path()));
+  world.open();
+  TaskSpec spec = shell_task("t", "true");
+  if (is_of_job) spec.job = JobRef{JobId("j"), 0, 0, 1};
+
+  world.launch(spec);
+
+  const TaskEnd end = world.await_end("t").value();
+  CHECK(end.exit == TaskExit{});
+  CHECK(end.reason == reason);
+}
+
 TEST_CASE("an OOM kill that a task has survived is not the reason of its later failure",
           "[agentlib][process]") {
   struct Case {
