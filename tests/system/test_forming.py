@@ -45,7 +45,7 @@ class Machines:
     def members(self):
         done = program("members", "list", "--json", "--insecure", "--master",
                        ",".join(self.endpoints))
-        return json.loads(done.stdout) if done.returncode == 0 else []
+        return json.loads(done.stdout or "[]")
 
     def voters_up(self):
         return [row["id"] for row in self.members() if row["role"] == "voter" and row["heard"]]

@@ -80,7 +80,7 @@ class Masters:
 
     def list(self):
         done = self.members("list", "--json")
-        return {row["id"]: row for row in json.loads(done.stdout)} if done.returncode == 0 else {}
+        return {row["id"]: row for row in json.loads(done.stdout or "[]")}
 
     def leader(self):
         return until(lambda: next((id for id, row in self.list().items() if row["leads"]), None), 30,

@@ -31,6 +31,13 @@ class NoLeaderTest(unittest.TestCase):
         self.assertEqual(done.stderr.count("waiting for a master that leads"), 1, done.stderr)
         self.assertIn("no leading master answered", done.stderr)
 
+        # What a follower knows about the others is old.
+        left = next(row["id"] for row in cluster.json("masters") if row["role"] != "silent")
+        for arguments in ("list",), ("show", str(left)):
+            done = cluster("members", *arguments)
+            self.assertEqual((done.returncode, "voter" in done.stdout), (1, True))
+            self.assertIn("there is no leader", done.stderr)
+
         # `masters` needs no leader.
         states = sorted(row["role"] for row in cluster.json("masters"))
         self.assertEqual(states, ["follower", "silent", "silent"])

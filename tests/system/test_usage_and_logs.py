@@ -57,6 +57,7 @@ class UsageAndLogsTest(ClusterTest):
         self.assertEqual(self.lines("web", "--stdout"), ["fine"] * 3)
         self.assertEqual(self.cluster("logs", "web", "--stderr", "-n", "1").stdout, "[web.1.main.0.2] timeout 0.2\n")
 
+        self.cluster("run", "--volume", "seen:v", "--set", 'placement=["hostname == agent-1"]', "--", "true", check=True)
         self.hidden.send_signal(signal.SIGSTOP)
         try:
             usage = self.terminal("usage", "web")
@@ -68,6 +69,8 @@ class UsageAndLogsTest(ClusterTest):
             for command in ("top", "metrics", "volumes"):
                 done = self.cluster(command)
                 self.assertEqual((done.returncode, "is left out" in done.stderr), (1, True), command)
+            shown = self.cluster("volumes", "show", "seen")
+            self.assertEqual((shown.returncode, "agent-1" in shown.stdout), (1, True), shown.stderr)
         finally:
             self.hidden.send_signal(signal.SIGCONT)
         self.assertIn("timeout", partial.stdout)

@@ -77,6 +77,16 @@ int show_object(const ShownKind& kind, const std::string& list, const std::strin
 }
 
 void add_show(CliCommand kind, const ShownKind& shown, FetchList fetch) {
+  add_partial_show(kind, shown,
+                   [fetch = std::move(fetch)](const Client& client,
+                                              const std::string& name) -> Result<ShownList> {
+                     auto json = fetch(client, name);
+                     if (!json) return std::move(json).error();
+                     return ShownList{*std::move(json)};
+                   });
+}
+
+void add_partial_show(CliCommand kind, const ShownKind& shown, FetchPartialList fetch) {
   const auto options = std::make_shared<ShowObjectOptions>();
   const auto run = [options, shown, fetch = std::move(fetch)] {
     const auto client = CliClient::open(options->client);
@@ -88,7 +98,9 @@ void add_show(CliCommand kind, const ShownKind& shown, FetchList fetch) {
     const auto list = fetch(
         (*client)->with_project(std::string(shown.is_in_project ? project_of_name(name) : "")),
         name);
-    return list ? show_object(shown, *list, name, options->json) : fail(list.error());
+    if (!list) return fail(list.error());
+    const int code = show_object(shown, list->json, name, options->json);
+    return code == 0 && !list->is_complete ? 1 : code;
   };
   const CliCommand command = kind.add("show", "Show one " + shown.noun, run);
   command.option("name", options->name, fmt::format("Its {}", fmt::join(shown.keys, " or ")))

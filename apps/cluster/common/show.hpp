@@ -26,6 +26,14 @@ int show_object(const ShownKind&, const std::string& list, const std::string& na
 using FetchList = std::function<Result<std::string>(const Client&, const std::string& name)>;
 void add_show(CliCommand kind, const ShownKind&, FetchList fetch);
 
+// The command prints what an incomplete list has about the object, and then exits with 1.
+struct ShownList {
+  std::string json;
+  bool is_complete = true;
+};
+using FetchPartialList = std::function<Result<ShownList>(const Client&, const std::string& name)>;
+void add_partial_show(CliCommand kind, const ShownKind&, FetchPartialList fetch);
+
 template <class Row>
 Result<std::string> json_of_list(const Result<std::vector<Row>>& rows) {
   if (!rows) return rows.error();

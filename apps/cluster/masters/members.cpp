@@ -2,8 +2,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdio>
 #include <memory>
+#include <thread>
 
 #include "cli.hpp"
 #include "client.hpp"
@@ -14,6 +16,8 @@
 
 namespace cluster::app {
 namespace {
+
+constexpr std::chrono::seconds election_wait_max{5};
 
 struct AddMemberOptions {
   ConnectOptions client;
@@ -92,14 +96,26 @@ Result<MembershipInfo> change_or_wait(const Client& client, MemberChange change,
   return client.change_members(change).get();
 }
 
+// Waits as long as an election usually takes, because only a leader has current data.
+Result<MembershipInfo> current_members(const Client& client) {
+  const auto end = std::chrono::steady_clock::now() + election_wait_max;
+  auto answer = client.members().get();
+  while (answer && !answer->leader && std::chrono::steady_clock::now() < end) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    answer = client.members().get();
+  }
+  if (answer && !answer->leader)
+    complain("there is no leader: the data about other members is old");
+  return answer;
+}
+
 int cmd_members(const ListOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto answer = (*client)->members().get();
+  auto answer = current_members(**client);
   if (!answer) return fail(answer.error());
   print(member_list(*answer), options.json);
-  if (!answer->leader) complain("there is no leader: the data about other members is old");
-  return 0;
+  return answer->leader ? 0 : 1;
 }
 
 int cmd_add_member(const AddMemberOptions& options) {
@@ -280,12 +296,13 @@ void add_member_removal(CliCommand parent) {
 void add_members(CliCommand program) {
   const CliCommand members =
       add_list(program, "members", "List and change the masters of the cluster", cmd_members);
-  add_show(members, {.noun = "member", .keys = {"id", "endpoint"}},
-           [](const Client& client, const std::string&) -> Result<std::string> {
-             const auto all = client.members().get();
-             if (!all) return all.error();
-             return member_list(*all).json();
-           });
+  add_partial_show(members, {.noun = "member", .keys = {"id", "endpoint"}},
+                   [](const Client& client, const std::string&) -> Result<ShownList> {
+                     const auto all = current_members(client);
+                     if (!all) return all.error();
+                     return ShownList{.json = member_list(*all).json(),
+                                      .is_complete = static_cast<bool>(all->leader)};
+                   });
   members.footer(
       "Examples:\n"
       "  cluster members list\n"

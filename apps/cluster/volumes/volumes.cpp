@@ -17,6 +17,13 @@ struct VolumesOptions : VolumeScope {
   std::string remove;  // The volume to remove; empty: lists them.
 };
 
+// Returns true if the list is incomplete.
+bool report_missing_volumes(const VolumeList& list) {
+  complain_of_agents(list.skipped);
+  for (const std::string& warning : list.warnings) complain(warning);
+  return !list.skipped.empty() || !list.warnings.empty();
+}
+
 int cmd_volumes(const VolumesOptions& scope) {
   auto client = CliClient::open(scope.client);
   if (!client) return fail(client.error());
@@ -32,14 +39,12 @@ int cmd_volumes(const VolumesOptions& scope) {
   }
   const auto list = (*client)->volumes({.agent = scope.agent}).get();
   if (!list) return fail(list.error());
-  complain_of_agents(list->skipped);
-  for (const std::string& warning : list->warnings) complain(warning);
+  const int code = report_missing_volumes(*list) ? 1 : 0;
   print(list_of(list->volumes, wall_now()), scope.json);
   for (const VolumeInfo& volume : list->volumes) {
     if (scope.json || volume.problem.empty()) continue;
     complain("volume " + volume.name + " on " + volume.hostname + ": " + volume.problem);
   }
-  const int code = list->skipped.empty() && list->warnings.empty() ? 0 : 1;
   if (scope.json) return code;
   std::fflush(stdout);
   for (const VolumeBackupSpace& one : list->backup_space) {
@@ -61,14 +66,14 @@ void add_volumes(CliCommand program) {
   };
   const CliCommand command =
       program.add_kind("volumes", "List, move, copy and back up persistent volumes", run, describe);
-  add_show(command,
-           {.noun = "volume", .keys = {"name"}, .is_in_project = true, .has_namesakes = true},
-           [](const Client& client, const std::string&) -> Result<std::string> {
-             const auto list = client.volumes().get();
-             if (!list) return list.error();
-             complain_of_agents(list->skipped);
-             return list_of(list->volumes, wall_now()).json();
-           });
+  add_partial_show(
+      command, {.noun = "volume", .keys = {"name"}, .is_in_project = true, .has_namesakes = true},
+      [](const Client& client, const std::string&) -> Result<ShownList> {
+        const auto list = client.volumes().get();
+        if (!list) return list.error();
+        return ShownList{.json = list_of(list->volumes, wall_now()).json(),
+                         .is_complete = !report_missing_volumes(*list)};
+      });
   command.option("--remove", options->remove, "The same as `cluster volumes remove`")
       .not_empty()
       .completes({Names::volumes});
