@@ -1,5 +1,6 @@
 """An attached reader gets every byte of a task's output, and can leave without blocking the task."""
 import glob
+import io
 import os
 import subprocess
 
@@ -69,6 +70,26 @@ class AttachedOutputTest(DockerApiTest):
         self.assertEqual(self.cluster("logs", job, "-n", "1", check=True).stdout, "end\n")
         with self.connect(path + "/attach?logs=1&stdout=1") as (_, file):
             self.assertEqual(list(read_streams(file)), [1])
+        streams = self.logs(path)
+        self.assertEqual((list(streams), streams[1][-4:]), ([1], b"end\n"))
+
+    def logs(self, path: str, query: str = "") -> dict[int, bytearray]:
+        return read_streams(io.BytesIO(self.transfer("GET", f"{path}/logs?stdout=1{query}")))
+
+    def test_the_tail_of_a_log_reaches_into_earlier_runs(self) -> None:
+        path = self.create("echo >>/runs; run=$(wc -l </runs); echo a$run; echo b$run")
+        for _ in range(3):
+            self.assertEqual(self.wait(self.start(path)), 0)
+        for tail, text in (0, ""), (2, "a3 b3"), (3, "b2 a3 b3"), (9, "a1 b1 a2 b2 a3 b3"):
+            self.assertEqual(self.logs(path, f"&tail={tail}").get(1, b"").decode().split(), text.split())
+
+    def test_a_hole_in_an_earlier_run_fails_the_log(self) -> None:
+        path = self.create(f"echo >>/runs; run=$(wc -l </runs); test $run = 2 && {FLOOD}; echo run $run")
+        for _ in range(3):
+            self.assertEqual(self.wait(self.start(path)), 0)
+        streams = self.logs(path)
+        self.assertEqual((streams[1][:6], streams[1][-6:]), (b"run 1\n", b"run 3\n"))
+        self.assertIn(b"is not complete", streams[3])
 
     def test_input_arrives_without_an_upgrade(self):
         path = self.start(self.create("head -n 1", OpenStdin=True))

@@ -2,9 +2,12 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <cstdint>
 #include <optional>
+#include <string>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "adapters/docker/common/attached_streams.hpp"
 #include "adapters/docker/engine/container_runs.hpp"
@@ -21,33 +24,29 @@ struct LogCopy {
   bool has_line_frames = false;  // Clients of /logs expect one line in each frame.
 };
 
+// Like Docker's rotated logs, the output may lack its beginning. It must have no hole, so
+// `has_data` tells for each stream whether it has begun, also in an earlier run.
 Result<void> copy_task_log(const Client& client, const std::string& task, LogCopy copy,
-                           OutputStream& out) {
+                           std::array<bool, 2>& has_data, OutputStream& out) {
   const bool shows_times = copy.options.timestamps;
   copy.options.timestamps = shows_times || copy.until != WallTime();
   std::array<bool, 2> is_within_line{};
-  std::array<bool, 2> has_data{};
-  // For an attached client, output that was dropped before its request is no gap.
-  const bool joins_late = copy.options.lossless && copy.options.since != WallTime();
-  auto logs = client.logs(task, copy.options);
-  for (bool has_begun = false;;) {
+  const bool needs_start = copy.options.lossless && copy.options.since == WallTime();
+  Result<void> result;
+  for (auto logs = client.logs(task, copy.options);;) {
     const auto next = logs.next().get();
-    if (!next && joins_late && next.error().code == Errc::truncated) return {};
-    if (!next) return next.error();
-    if (!*next) return {};
+    if (!next && (needs_start || next.error().code != Errc::truncated)) return next.error();
+    if (!next || !*next) return result;
     const LogEvent& event = **next;
     has_data[event.standard_error ? 1 : 0] |= !event.data.empty();
-    if (event.is_gap && joins_late && !has_data[event.standard_error ? 1 : 0]) continue;
-    if (event.is_gap && copy.options.lossless) return Error{Errc::truncated, event.message};
-    if (event.is_gap && copy.options.standard_error) {
-      out.write(true, "Warning: " + event.message + "\n");
-    } else if (event.is_gap && has_begun) {
-      out.abort();  // This client has no stream for a warning.
-      return {};
+    if (event.is_gap && (needs_start || has_data[event.standard_error ? 1 : 0])) {
+      result = Error{Errc::truncated, event.message};
+      if (copy.options.lossless) return result;
     }
-    has_begun = has_begun || !event.data.empty();
+    if (event.is_gap && !copy.options.lossless && copy.options.standard_error)
+      out.write(true, "Warning: " + event.message + "\n");
     if (copy.until != WallTime() && event.at > copy.until) {
-      if (copy.options.follow) return {};
+      if (copy.options.follow) return result;
       continue;
     }
     for (std::string_view rest = event.data.view(); !rest.empty();) {
@@ -62,18 +61,52 @@ Result<void> copy_task_log(const Client& client, const std::string& task, LogCop
   }
 }
 
-// Agents may have deleted the output of earlier runs. With `tail`, only the latest run counts.
+Result<std::uint32_t> count_last_lines(const Client& client, const std::string& task,
+                                       LogsOptions options) {
+  options.follow = false;
+  std::uint32_t lines = 0;
+  for (auto logs = client.logs(task, options); lines < options.tail;) {
+    const auto next = logs.next().get();
+    if (!next) return next.error();
+    if (!*next) return lines;
+    lines += static_cast<std::uint32_t>(std::ranges::count((*next)->data.view(), '\n'));
+  }
+  return *options.tail;
+}
+
+// Returns the part of `tail` that each run contributes.
+std::vector<std::optional<std::uint32_t>> tails_of_runs(const Client& client,
+                                                        const std::vector<std::string>& tasks,
+                                                        LogsOptions options) {
+  std::vector<std::optional<std::uint32_t>> tails(tasks.size(), options.tail);
+  for (std::size_t i = tasks.size(); options.tail && i-- > 1;) {
+    // Nothing is read before a run whose output is incomplete.
+    const auto lines = count_last_lines(client, tasks[i], options);
+    options.tail = lines ? *options.tail - *lines : 0;
+    tails[i - 1] = options.tail;
+  }
+  return tails;
+}
+
 void copy_container_log(const Client& client, const Container& container, const LogCopy& copy,
                         OutputStream& out) {
-  for (const std::string& task : container.tasks) {
-    const bool is_latest = task == container.tasks.back();
-    if (!is_latest && copy.options.tail) continue;
+  const auto tails = tails_of_runs(client, container.tasks, copy.options);
+  std::array<bool, 2> has_data{};
+  Result<void> result;
+  for (std::size_t i = 0; i < tails.size(); ++i) {
+    const bool is_latest = i + 1 == tails.size();
+    if (!is_latest && tails[i] == 0U) continue;
     LogCopy part = copy;
+    part.options.tail = tails[i];
     part.options.follow = copy.options.follow && is_latest && container.is_running();
-    const auto copied = copy_task_log(client, task, part, out);
-    if (copied || !is_latest || copied.error().code == Errc::cancelled) continue;
-    out.fail(copied.error().context);
+    const auto copied = copy_task_log(client, container.tasks[i], part, has_data, out);
+    if (copied) continue;
+    const Errc code = copied.error().code;
+    if (code == Errc::cancelled) return;
+    // The oldest runs expire, after which the masters no longer know whose they were.
+    if (is_latest || (code != Errc::not_found && code != Errc::permission)) result = copied;
   }
+  if (!result) out.fail(result.error().context);
 }
 
 Result<Reply> get_container_logs(Request& request, const Container& container) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "adapters/docker/engine/output_stream.hpp"
@@ -205,14 +206,21 @@ Result<Reply> relay_service_logs(Request& request, const SwarmService& service,
     return allowed.error();
   options->all_attempts = true;
   ServiceLogWriter writer(request, service);
+  std::set<std::pair<std::string, bool>> begun;
+  bool has_hole = false;
   for (auto logs = request.client.logs(source, *options);;) {
     const auto event = logs.next().get();
     if (event && *event) {
+      const std::pair stream((*event)->task, (*event)->standard_error);
+      if (!(*event)->data.empty()) begun.insert(stream);
+      has_hole = has_hole || ((*event)->is_gap && begun.contains(stream));
       writer.write(**event);
       continue;
     }
-    // A service without tasks has no output. Stream 3 carries the daemon's errors.
-    if (!event && event.error().code != Errc::not_found)
+    // A service without tasks has no output, and Docker also drops old tasks and rotated lines.
+    // Stream 3 carries the daemon's errors.
+    if (!event && event.error().code != Errc::not_found &&
+        (has_hole || event.error().code != Errc::truncated))
       request.exchange.write("\3" + stream_frame(true, event.error().message()).substr(1));
     return streamed_reply();
   }
