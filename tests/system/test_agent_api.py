@@ -3,6 +3,7 @@ import base64
 import gzip
 import http.client
 import json
+import os
 import signal
 import socket
 import ssl
@@ -208,6 +209,43 @@ class AgentApi(team_cluster.TeamTest):
         ended = self.executor_of(self.alice, "completed_executors")["container"]
         self.assertIn(base64.b64encode(b"of alice\n").decode(),
                       self.call(self.alice, "ATTACH_CONTAINER_OUTPUT", container_id={"value": ended})[1])
+
+    def start_task(self, name: str, shell: str, **more: object) -> dict[str, str]:
+        """Returns the executor of a job of the admin, once it runs."""
+        spec = {"name": name, "cpus": 0.1, "mem": 64, "kill_grace": "0s", "shell": shell, **more}
+        job = self.admin("submit", "-", input=json.dumps(spec)).stdout.strip()
+        self.addCleanup(self.admin, "kill", "--wait", job)
+        until(lambda: "ready" in self.admin("logs", job, "-n", "1", check=False).stdout, 60, "it runs")
+        state = json.loads(self.ask(self.admin.token, "/state")[1])
+        return next(one for framework in state["frameworks"] for one in framework["executors"] if job in one["directory"])
+
+    def test_values_and_arguments_need_the_right_exec(self) -> None:
+        guest = self.invite("guest", "viewer")
+        self.start_task("private", "echo ready; exec sleep 600 # hunter2", env={"A": "hunter2"})
+        calls = [{"type": kind} for kind in ("GET_STATE", "GET_TASKS", "GET_EXECUTORS")]
+        for path, body in ("/state", None), ("/tasks", None), ("/frameworks", None), *(("/api/v1", one) for one in calls):
+            status, text = guest.http(path, body)
+            self.assertEqual((status, "hunter2" in text), (200, False), text)
+        for status, text in *(self.ask(guest.token, path) for path in LISTS), *(self.call(guest, kind) for kind in LIST_CALLS):
+            self.assertEqual((status, "private" in text, "hunter2" in text), (200, True, False), text)
+
+    def test_a_download_breaks_off_if_its_file_vanishes(self) -> None:
+        file = self.start_task("large", "truncate -s 500M file; echo ready; exec sleep 600")["directory"] + "/file"
+        download = self.send(self.admin.token, "/files/download?path=" + quote(file))
+        os.unlink(file)
+        self.assertRaises((http.client.IncompleteRead, OSError), download.read)
+
+    def test_attached_output_breaks_off_at_a_hole(self) -> None:
+        executor = self.start_task("flood", "echo ready; until [ -e go ]; do sleep 0.1; done; "
+                                            "head -c 200M /dev/zero; touch done; exec sleep 600")
+        output = self.send(self.admin.token, "/api/v1", {"type": "ATTACH_CONTAINER_OUTPUT", "attach_container_output": {
+            "container_id": {"value": executor["container"]}}})
+        self.assertIn(base64.b64encode(b"ready\n"), output.read(int(output.readline())))
+
+        os.mknod(executor["directory"] + "/go")
+        until(lambda: os.path.exists(executor["directory"] + "/done"), 60, "the unread output has been rotated")
+
+        self.assertRaises((http.client.IncompleteRead, ConnectionError, ssl.SSLError), output.read)
 
     def test_the_router_of_dcos_reaches_the_agent_as_its_user(self):
         def execute(user):

@@ -66,6 +66,29 @@ class AuditTest(team_cluster.TeamTest):
         self.alice("export", "shop", "copy")
         self.assertEqual((self.alice.home / "copy/db.toml").stat().st_mode & 0o777, 0o600)
 
+    def test_the_inputs_of_an_array_need_the_right_exec(self) -> None:
+        ivy = self.invite("ivy", "view", "run", "--project", "shop")
+        spec = {"name": "urls", "inputs": ["hunter3-a", "hunter3-b"], "cpus": 0.01, "shell": "false"}
+        ended = self.alice("submit", "--wait", "-", input=json.dumps(spec), check=False).stdout.strip()
+        waiting = self.alice("submit", "-", input=json.dumps(spec | {"name": "queued", "cpus": 5000})).stdout.strip()
+        self.addCleanup(self.alice, "kill", waiting)
+        task = self.alice.json("job", ended)["failed_tasks"][0]["task"]
+        private = [("job", ended, "--json"), ("job", ended, "--file"), ("tasks", "--job", ended, "--json"),
+                   ("tasks", "--job", waiting, "--json"), ("task", task, "--json"), ("why", task),
+                   ("task", f"{waiting}.main.0.1", "--json"), API + f"jobs/{ended}", API + "tasks",
+                   API + f"tasks/jobs/{task}"]
+        public = [("jobs", "--json"), ("why", ended), ("events", "--job", ended, "--json"), API + "overview"]
+        for user in self.alice, ivy:
+            for route in private + public:
+                with self.subTest(user=user.name, route=route):
+                    text = user.http(route)[1] if isinstance(route, str) else user(*route).stdout
+                    self.assertIn("queued" if waiting in str(route) else "urls", text)
+                    self.assertEqual("hunter3" in text, user is self.alice and route in private, text)
+            for search in "search=hunter3-a", "input=hunter3-a":
+                self.assertEqual(ended in user.http(API + "tasks?" + search)[1], user is self.alice, search)
+
+        self.assertIn('"exec"', ivy.refused("submit", "-", input=ivy("job", ended, "--file").stdout))
+
     @unittest.skipUnless(HAS_ADAPTERS, "needs the importers")
     def test_imported_files_are_private(self) -> None:
         (self.bob.home / "compose.yaml").write_text('services: {db: {image: "db:1", environment: {A: hunter2}}}')

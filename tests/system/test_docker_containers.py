@@ -47,6 +47,21 @@ class ContainerTest(DockerApiTest):
             until(lambda one=path: self.execute(one, "cat /runs") == "run\nrun", 20, "it has run twice")
         self.assertEqual([self.inspect(one)["State"]["Status"] for one in (stopped, once)], ["exited"] * 2)
 
+    def test_values_and_arguments_need_the_right_exec(self) -> None:
+        self.cluster("rights", "grant", "guest", "viewer", check=True)
+        token = self.cluster("tokens", "make", "guest", check=True).stdout.strip()
+        path = self.start(self.create("exec sleep 600 # hunter2", Env=["A=hunter2"],
+                                      Healthcheck={"Test": ["CMD", "echo", "hunter2"], "Interval": 3600 * 10**9}))
+        run = self.call("POST", path + "/exec", {"Cmd": ["echo", "hunter2"]}, 201)["Id"]
+        for route in path + "/json", "/containers/json", "/system/df", f"/exec/{run}/json":
+            self.assertIn("hunter2", str(self.call("GET", route)), route)
+            status, answer = self.api.request("GET", route, token=token)
+            self.assertEqual((status, "hunter2" in str(answer)), (200, False), (route, answer))
+        self.assertEqual(self.api.request("GET", path + "/top", token=token)[0], 403)
+        self.execute(path, "true hunter2")
+        status, events = self.api.request("GET", f"/events?since=1&until={time.time():.3f}", token=token)
+        self.assertEqual((status, "start" in str(events), "hunter2" in str(events)), (200, True, False), events)
+
     def test_a_restart_keeps_the_files_of_a_temporary_container(self):
         path = self.start(self.create("exec sleep 600", {"AutoRemove": True}))
         self.execute(path, "echo kept >/file")

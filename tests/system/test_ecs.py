@@ -167,6 +167,24 @@ class EcsTest(ClusterTest):
         self.call("ListClusters", cluster.json("tokens", "make", "local"))
         self.call("ListClusters", old, "UnrecognizedClient")
 
+    def test_values_and_arguments_need_the_right_exec(self) -> None:
+        cluster = Cluster("--masters", "1", "--agents", "1")
+        self.addCleanup(cluster.remove)
+        self.api = enable_api(cluster, "ecs")
+        cluster("rights", "grant", "guest", "viewer", check=True)
+        owner, guest = (cluster.json("tokens", "make", name) for name in ("local", "guest"))
+        values = {"name": "app", "command": ["-phunter2"], "environment": [{"name": "A", "value": "hunter2"}]}
+        self.call("RegisterTaskDefinition", owner, family="db", networkMode="host", containerDefinitions=[
+            values | {"image": f"oci:{cluster.base}/missing:1", "memory": 32,
+                      "healthCheck": {"command": ["CMD", "ping", "-phunter2"]}}])
+        requests: dict[str, dict[str, object]] = {"DescribeTaskDefinition": {"taskDefinition": "db"}}
+        if os.getuid() == 0 and shutil.which("skopeo"):
+            [task] = self.call("RunTask", owner, taskDefinition="db", overrides={"containerOverrides": [values]})["tasks"]
+            requests["DescribeTasks"] = {"tasks": [task["taskArn"]]}
+        for operation, request in requests.items():
+            seen = [str(self.call(operation, keys, **request)) for keys in (owner, guest)]
+            self.assertEqual([("hunter2" in text, "(hidden)" in text) for text in seen], [(True, False), (False, True)], seen)
+
     def test_keys_have_the_permissions_of_their_user(self):
         keys = {name: json.loads(program("tokens", "make", name, "--json", "--dir", self.cluster.directory,
                                          check=True).stdout) for name in ("admin", "red", "blue", "guest", "nobody")}

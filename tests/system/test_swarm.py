@@ -67,6 +67,21 @@ class SwarmTest(ClusterTest):
             self.call("POST", f"{path}/update?version={node['Version']['Index']}", spec, status)
         self.assertEqual(self.call("GET", path)["Spec"], wanted)
 
+    def test_values_and_arguments_need_the_right_exec(self) -> None:
+        self.cluster("projects", "create", "private", "--role", "private", check=True)
+        tokens = {}
+        for user, rights in ("dev", "developer host"), ("guest", "viewer"):
+            self.cluster("rights", "grant", user, *rights.split(), "--project", "private", check=True)
+            tokens[user] = self.cluster("tokens", "make", user, check=True).stdout.strip()
+        values = {"Env": ["A=hunter2"], "Args": ["-phunter2"], "Healthcheck": {"Test": ["CMD", "ping", "-phunter2"]}}
+        self.call("POST", "/services/create", spec_of("db", **values), 201, tokens["dev"])
+        self.call("POST", "/services/db/update?version=1", spec_of("db", Dir="/", **values), token=tokens["dev"])
+        task = until(lambda: self.call("GET", "/tasks", token=tokens["dev"]), 20, "a task waits")[0]["ID"]
+        for path in "/services", "/services/db", "/tasks", "/tasks/" + task:
+            seen = {user: str(self.call("GET", path, token=token)) for user, token in tokens.items()}
+            self.assertEqual(["hunter2" in text for text in seen.values()], [True, False], seen)
+            self.assertIn("A=(hidden)", seen["guest"])
+
     def test_with_permissions_teams_have_their_own_objects(self):
         self.cluster("rights", "grant", "local", "admin", check=True)
         tokens = {}

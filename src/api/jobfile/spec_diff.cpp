@@ -30,7 +30,7 @@ FieldContent content_under(std::string_view key) {
                                                "secrets", "sha256",  "source",     "target"};
   // All that `hide_values` hides.
   if (key == "env" || key == "environment" || key == "command" || key == "shell" || key == "text" ||
-      key == "on_failure")
+      key == "on_failure" || key == "inputs")
     return FieldContent::values;
   // Other systems' APIs keep whole definitions in notes, with their environments.
   if (key == "notes" || key == "headers") return FieldContent::opaque;

@@ -1,6 +1,6 @@
 // Replaces what may be a password in the descriptions of work: the values of variables, the
-// arguments of commands, and the texts of templates. Only callers with the right `exec` see these,
-// because they could read them in the task anyway.
+// arguments of commands, the inputs of arrays, and the texts of templates. Only callers with the
+// right `exec` see these, because they could read them in the task anyway.
 #pragma once
 
 #include <string>

@@ -47,6 +47,7 @@ void hide_url(std::string& url) {
 
 void hide_task_settings(TaskSettings& settings) {
   for (HealthCheck& check : settings.checks) hide_words(check.command, false);
+  for (std::string& input : settings.inputs) input = hidden_value;
   for (Download& download : settings.downloads) hide_url(download.url);
   for (ConfigTemplate& one : settings.templates) {
     if (!one.text.empty()) one.text = hidden_value;
@@ -176,6 +177,7 @@ bool has_hidden_values(const JobSpec& job) {
     const TaskSettings& settings = stage.settings;
     return in_command(stage.command) || std::ranges::any_of(stage.commands, in_command) ||
            std::ranges::any_of(settings.checks, in_words, &HealthCheck::command) ||
+           std::ranges::count(settings.inputs, hidden_value) > 0 ||
            std::ranges::any_of(settings.downloads, is_hidden, &Download::url) ||
            std::ranges::any_of(settings.templates, is_hidden, &ConfigTemplate::text) ||
            std::ranges::any_of(settings.containers, in_container);

@@ -103,7 +103,6 @@ void JobCore::list_pending(Time now, const StageKey& key, Listing& listing) cons
     row.job = JobRef{key.first.job, stage, i, next_attempt(instances_.record(key.first), task)};
     row.key = {jobs_framework(), task_id_of(record.spec, *row.job)};
     row.name = task_name_of(record.spec, spec);
-    row.input = shown_input(&spec, row.job);
     row.resources = spec.resources;
     row.status.task = row.key.task;
     row.status.at = waits_since(instance, task, record);

@@ -615,7 +615,11 @@ class Explainer {
 
   std::string name_of(const TaskRecord& task) const {
     const StageSpec* stage = registry::stage_of(facts_.state, task.job);
-    return task.key.task.value() + (stage != nullptr ? input_note(*stage, task.job->index) : "");
+    const bool shows_input =
+        stage != nullptr &&
+        (stage->settings.inputs.empty() ||
+         facts_.rights.allows(Right::exec, registry::object_of(facts_.state, task.job, nullptr)));
+    return task.key.task.value() + (shows_input ? input_note(*stage, task.job->index) : "");
   }
 
   Explanation of_open(const TaskRecord& task, const TaskStatus& status) const {

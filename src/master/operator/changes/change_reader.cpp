@@ -142,7 +142,9 @@ class ChangeReader::Rows {
     const TaskStatus status = is_gone ? record->status : core_.status_of(*record);
     wire::TaskRow row = task_row({.record = record, .status = &status}, state_.find(record->agent));
     row.standing = standing_of(registry::stage_of(state_.tables(), record->job));
-    row.input = shown_input(registry::stage_of(state_.tables(), record->job), row.job);
+    row.input = visible_input(registry::stage_of(state_.tables(), record->job), row.job, [&] {
+      return rights_.allows(Right::exec, object_of_job(record->job->job));
+    });
     if (row.standing.role.empty() && framework != nullptr) row.standing.role = framework->role;
     put(key, std::move(row));
     if (is_gone) remove(key);

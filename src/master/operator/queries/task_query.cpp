@@ -174,7 +174,7 @@ wire::TaskAnswer answer(const ClusterState& state, const master::Core& core,
       .steps = {{.state = TaskState::staging, .at = task.launched_at}}};
   if (const StageSpec* stage = registry::stage_of(state.tables(), task.job)) {
     answer.row.standing = standing_of(stage);
-    answer.row.input = shown_input(stage, task.job);
+    answer.row.input = visible_input(stage, task.job, [&] { return may_exec; });
     answer.role = answer.row.standing.role;
   }
   locate_task_files(state.tables(), task, answer.row);
@@ -205,7 +205,11 @@ wire::AdminBody answer(const wire::GetTask& request, const View& view, const Cal
       rights.allows(Right::view, registry::object_of(view.state, row->job, nullptr));
   if (!is_found) return answer_if_launched(request.task, view, rights);
   wire::TaskAnswer answer{.row = OfferHolders(view, rights).explained(*row)};
-  answer.row.standing = standing_of(registry::stage_of(view.state, row->job));
+  const StageSpec* stage = registry::stage_of(view.state, row->job);
+  answer.row.standing = standing_of(stage);
+  answer.row.input = visible_input(stage, row->job, [&] {
+    return rights.allows(Right::exec, registry::object_of(view.state, row->job, nullptr));
+  });
   answer.role = answer.row.standing.role;
   return answer;
 }

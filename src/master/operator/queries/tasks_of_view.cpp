@@ -161,12 +161,23 @@ const std::string& TasksOfView::role_of(const KnownTask& task) const {
   return task.framework == nullptr ? none : task.framework->role;
 }
 
+bool TasksOfView::may_exec(const JobRef& task) const {
+  const auto [known, is_new] = may_exec_.try_emplace(&task.job.value(), false);
+  if (is_new)
+    known->second = rights_.allows(Right::exec, registry::object_of(view_.state, task, nullptr));
+  return known->second;
+}
+
+std::string TasksOfView::input_of(const KnownTask& task) const {
+  return visible_input(stage_of(task), task.job(), [&] { return may_exec(*task.job()); });
+}
+
 wire::TaskRow TasksOfView::row(const KnownTask& task) const {
   wire::TaskRow row =
       task.record == nullptr ? holders_.explained(*task.waiting) : task_row(task, agent_of(task));
   if (task.record != nullptr) locate_task_files(view_.state, *task.record, row);
   if (row.job) row.status.data = {};  // It is the result, which needs the permission `output`.
-  row.input = shown_input(stage_of(task), row.job);
+  row.input = input_of(task);
   row.standing = standing_of(stage_of(task));
   if (row.standing.role.empty()) row.standing.role = role_of(task);
   return row;

@@ -11,6 +11,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "api/model/hidden_values.hpp"
 #include "master/operator/queries/offer_holders.hpp"
 #include "master/operator/queries/queries.hpp"
 #include "master/state/access_control.hpp"
@@ -72,6 +73,14 @@ void locate_task_files(const Tables& tables, const TaskRecord& task, wire::TaskR
   row.holder_address = to_string(holder->endpoint);
 }
 
+// Returns the input for a task's row. Texts need the right `exec`, unlike the numbers of an array.
+template <class MayExec>
+std::string visible_input(const StageSpec* stage, const std::optional<JobRef>& task,
+                          MayExec may_exec) {
+  const bool is_hidden = stage != nullptr && !stage->settings.inputs.empty() && !may_exec();
+  return is_hidden ? std::string(hidden_value) : shown_input(stage, task);
+}
+
 struct TaskFilter {
   JobId job{};           // Empty: all tasks.
   bool waiting = true;   // Tasks that were not launched yet.
@@ -112,6 +121,8 @@ class TasksOfView {
   const AgentRecord* agent_of(const KnownTask&) const;
   const StageSpec* stage_of(const KnownTask&) const;   // Null: see `registry::stage_of`.
   const std::string& role_of(const KnownTask&) const;  // Empty: it is not known.
+  bool may_exec(const JobRef&) const;
+  std::string input_of(const KnownTask&) const;  // See `visible_input`.
   wire::TaskRow row(const KnownTask&) const;
 
  private:
@@ -130,6 +141,7 @@ class TasksOfView {
   mutable std::unordered_map<const std::string*, const AgentRecord*> agent_by_text_;
   mutable std::unordered_map<const std::string*, const JobRecord*> job_by_text_;
   mutable std::unordered_map<const std::string*, bool> visible_;
+  mutable std::unordered_map<const std::string*, bool> may_exec_;
 };
 
 template <class Use>

@@ -134,8 +134,7 @@ bool TaskList::Search::operator()(std::size_t task) {
   return is_in_framework(one) || is_in_job(one) || is_in_state(one) ||
          contains_text(one.key().task.value(), wanted_) || contains_text(one.name(), wanted_) ||
          contains_text(one.status->reason, wanted_) || contains_text(why, wanted_) ||
-         is_in_agent(one) ||
-         contains_text(shown_input(list_.view_.stage_of(one), one.job()), wanted_);
+         is_in_agent(one) || contains_text(list_.view_.input_of(one), wanted_);
 }
 
 // The columns are those of `operators::list_of`.
@@ -202,6 +201,7 @@ const std::vector<TaskList::Field>& TaskList::fields() {
          const std::uint32_t index = task.job()->index;
          if (!settings.array.empty())
            return static_cast<double>(array_number(settings.array, index));
+         if (!settings.inputs.empty() && !list.view_.may_exec(*task.job())) return hidden_value;
          return index < settings.inputs.size() ? text_or_none(settings.inputs[index])
                                                : FieldValue();
        }},
