@@ -204,10 +204,28 @@ class ImagePinsTest(ClusterTest):
         self.cluster("retry", "sweep", "--stage", "main", "--wait", check=True)
         self.assertEqual(re.findall("one|two", self.cluster("result", "sweep", check=True).stdout), ["one", "one"])
 
+    def test_a_submitted_service_keeps_its_first_image(self) -> None:
+        self.registry.push("one")
+        text = json.dumps({"name": "plain", "kind": "service", "image": self.registry.image, "shell": SCRIPT,
+                           "kill_grace": "0s"})
+        job = self.cluster("submit", "-", input=text, check=True).stdout.strip()
+        self.addCleanup(self.cluster, "kill", "--wait", job)
+        self.expect(job, "one")
+        [first] = self.cluster.json("tasks", job, "--open")
+
+        self.registry.push("two")
+        self.addCleanup(self.cluster, "agents", "reactivate", first["agent"])
+        self.cluster("agents", "deactivate", first["agent"], check=True)
+        self.cluster("scale", job, "2", check=True)
+
+        self.expect(job, "one", "one")
+
     def test_a_stuck_pull_is_reported_and_its_image_is_pinned_later(self):
         one = self.registry.push("one")
         self.registry.answers.clear()
-        self.assertIn("cannot look up the image", self.deploy("late"))
+        self.assertRegex(self.deploy("late", code=1), "cannot look up the image.*--force")
+        self.assertEqual(self.cluster("versions", "late").returncode, 1)
+        self.assertIn("cannot look up the image", self.deploy("late", "--force"))
         until(lambda: re.search("pulling .* has not answered", self.cluster("why", "late").stdout), 20, "why")
         until(lambda: "does not answer, so pulls" in self.cluster("doctor").stdout, 20, "doctor")
         self.registry.answers.set()

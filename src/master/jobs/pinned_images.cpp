@@ -10,8 +10,8 @@ void pin_images(const ClusterState& state, const JobSpec& job,
   const std::vector<AgentFeature> unknown;
   const std::vector<AgentFeature>& known = features == nullptr ? unknown : *features;
   if (job.service.empty()) {
-    if (const JobRecord* batch = state.find(job.id))
-      apply_pins(task.settings, batch->images, known);
+    if (const JobRecord* record = state.find(job.id))
+      apply_pins(task.settings, record->images, known);
     return;
   }
   const auto service = documents::services.find(state, job.service);

@@ -1,4 +1,4 @@
-// Gives tasks the image digests that their batch, or the version of their service, has pinned
+// Gives tasks the image digests that their job, or the version of their service, has pinned
 // (api/model/image_pins.hpp).
 #pragma once
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "api/model/format.hpp"
+#include "api/model/job_graph.hpp"
 #include "api/model/restart_policy.hpp"
 #include "api/model/task_digests.hpp"
 #include "base/check.hpp"
@@ -30,7 +31,8 @@ void report_images(const ClusterState& state, const TaskKey& key, const TaskStat
                    Effects& effects) {
   const TaskRecord* task = state.find(key);
   const JobRecord* job = task != nullptr && task->job ? state.find(task->job->job) : nullptr;
-  if (job == nullptr || job->stages.empty() || state.format() < registry::format_of_safe_defaults)
+  if (job == nullptr || !pins_first_images(*job) ||
+      state.format() < registry::format_of_safe_defaults)
     return;
   auto images = decode_task_digests(status.digests.view()).images;
   if (!std::ranges::includes(job->images, images))

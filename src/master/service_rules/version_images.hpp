@@ -11,15 +11,16 @@
 
 namespace cluster::services {
 
-// Replaces the digest of a tag that could not be looked up, and for which an agent would use its
-// cached image. Such an agent responds with `conflict`.
+// Replaces the digest of a tag whose failed lookup fails a deployment. An agent that would use its
+// cached image responds with `conflict`.
 inline constexpr std::string_view digest_unchecked = "unchecked";
 
 struct VersionImages {
   ImagePins pins{};
-  std::string problem{};    // See `ServiceVersion::image_problem`.
-  std::string volumes{};    // See `wire::DeployRequest::image_volumes`.
-  bool is_missing = false;  // See `wire::DeployRequest::is_image_missing`.
+  std::string problem{};              // See `ServiceVersion::image_problem`.
+  std::string volumes{};              // See `wire::DeployRequest::image_volumes`.
+  bool is_missing = false;            // See `wire::DeployRequest::is_image_missing`.
+  std::vector<std::string> failed{};  // The agents were asked for these tags of registries in vain.
 };
 
 // Returns the images of the version that a request deploys. `running` is the version that the

@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "api/model/format.hpp"
+#include "api/model/job_graph.hpp"
 #include "api/model/task_ends.hpp"
 #include "base/check.hpp"
 #include "base/task/retry_rules.hpp"
@@ -147,7 +148,10 @@ std::string why_failed(const StageSpec& stage, std::uint32_t index, const JobTas
   const bool is_lost = is_lost_run(status, format >= 8);
   const std::uint32_t times = is_lost ? instance.lost_runs : instance.failures;
   std::string text = "task " + std::to_string(index);
-  if (format >= registry::format_of_batch_changes) text += input_note(stage, index);
+  // Every viewer reads this text, so it has an input only if that is a number.
+  const bool is_private =
+      format >= registry::format_of_safe_defaults && stage.settings.array.empty();
+  if (format >= registry::format_of_batch_changes && !is_private) text += input_note(stage, index);
   text += " of stage " + stage.name;
   text += is_lost ? " was lost " : " failed ";
   text += times == 1 ? "once: " : std::to_string(times) + " times, at last: ";
@@ -184,7 +188,7 @@ void RegistryApply::instance_ended(const TaskRecord& task, const Bytes& digests)
   }
 
   std::uint64_t digest = 0;
-  if (has_stages && state_.format_ >= registry::format_of_safe_defaults)
+  if (pins_first_images(*job) && state_.format_ >= registry::format_of_safe_defaults)
     digest = review_end(*job, ref, decode_task_digests(digests.view()), is_active, status);
   if (is_active && recompute_inputs(*job, ref, status)) status.state = TaskState::dropped;
   update_failures(*job, task, status);

@@ -14,6 +14,7 @@
 
 #include "api/model/format.hpp"
 #include "api/model/image_pins.hpp"
+#include "api/model/job_graph.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "api/model/lost_outputs.hpp"
 #include "master/state/apply.hpp"
@@ -238,8 +239,8 @@ void RegistryApply::on(const ReportImages& command) {
   const TaskKey key{jobs_framework(), command.task};
   const TaskRecord* task = state_.find(key);
   if (state_.format_ < registry::format_of_safe_defaults || task == nullptr || !task->job ||
-      is_terminal(task->status.state) || state_.find(task->job->job)->stages.empty())
-    return refuse({}, "no such task of a batch runs");
+      is_terminal(task->status.state) || !pins_first_images(*state_.find(task->job->job)))
+    return refuse({}, "no such task of a submitted job runs");
   const JobRef ref = *task->job;
   JobRecord& job = row_to_change(tables_.jobs, ref.job);
   // A task that cannot run again fails at its end, and is not interrupted before.

@@ -40,6 +40,12 @@ std::optional<wire::DeployRequest> lookup_for(const wire::AdminBody& body) {
   return request;
 }
 
+// Marathon and ECS accept a service whose image cannot be pulled yet. These notes mark theirs.
+bool may_lack_images(const ServiceSettings& settings) {
+  const auto& notes = settings.notes;
+  return notes.contains("marathon") || notes.contains("marathon.pod") || notes.contains("ecs");
+}
+
 void add_found(const VersionImages& found, wire::AdminBody& body) {
   if (auto* submit = body.get_if<wire::SubmitJobRequest>()) {
     submit->image_volumes = found.volumes;
@@ -49,6 +55,9 @@ void add_found(const VersionImages& found, wire::AdminBody& body) {
   const bool accepts_unchecked = deploy.is_forced || body.is<wire::PlanRequest>();
   for (const auto& pin : found.pins) {
     if (pin.second != digest_unchecked || !accepts_unchecked) deploy.images.insert(pin);
+  }
+  if (!accepts_unchecked && !may_lack_images(deploy.settings)) {
+    for (const std::string& image : found.failed) deploy.images.emplace(image, digest_unchecked);
   }
   deploy.images = kept_images(deploy.job.stages.front().settings, deploy.images);
   deploy.image_problem = found.problem;
@@ -197,6 +206,8 @@ void ImageResolver::ask(const std::vector<std::string>& images, const std::strin
       const auto digest = agreed_digest(answers);
       if (!digest) {
         if (digest.error().code == Errc::conflict) found.pins[image] = digest_unchecked;
+        // A large archive may never be read in time, and a pool may not have any agent yet.
+        if (!answers.empty() && !is_local_image(image)) found.failed.push_back(image);
         if (found.is_missing) continue;
         found.problem = "cannot look up the image " + image + ": " + digest.error().context;
         found.is_missing = is_image_missing(image, answers, asks_all);
