@@ -23,7 +23,7 @@ kind = "service"
 ordered = true
 network.mode = "host"
 deployment.healthy_for = "100ms"
-volumes = ["data:/data"]
+volumes = ["data:data"]
 shell = "exec sleep infinity"
 """
 

@@ -47,7 +47,7 @@ class Sites:
             reader.type(self.laptop, f"cluster login --context {machine.name} TOKEN")
 
     def deploy(self, project: str, volumes: int) -> None:
-        job = JOB.format(volumes=json.dumps([f"v{i}:/v{i}" for i in range(volumes)]))
+        job = JOB.format(volumes=json.dumps([f"v{i}:v{i}" for i in range(volumes)]))
         self.source.run(f"cluster projects create {project}; cluster deploy --project {project} --wait - <<'END'\n{job}END")
 
     def seconds_of(self, command: str) -> float:

@@ -28,7 +28,7 @@ class ComposeTest(ComposeCase):
         done = self.cluster("deploy", str(folder))
         self.assertEqual(1, done.returncode)
         self.assertIn("db needs the external volume a", done.stderr)
-        self.cluster("run", "--project", "kept", "--volume", "a:/v", "true", check=True)
+        self.cluster("run", "--project", "kept", "--volume", "a:v", "true", check=True)
         self.deploy(folder)
 
         program("projects", "remove", "--dir", self.cluster.directory, "--volumes", "kept", check=True)

@@ -152,7 +152,7 @@ class ConfinedTasks(team_cluster.TeamTest):
             kind = "service"
             shell = "touch /tmp/of-blog /dev/shm/of-blog data/of-blog && exec busybox httpd -f -p 80"
             secrets = [{ name = "word", variable = "WORD", file = "/word" }]
-            volumes = ["data:/data"]
+            volumes = ["data:data"]
             templates = [{ path = "/made", text = " template " }]
             containers = [{ name = "side", command = ["sh", "-c", "id -u >side; exec sleep 1000"] }]
             checks = [{ kind = "http", port = 80, path = "/side", interval = "200ms" },
@@ -186,7 +186,7 @@ class ConfinedTasks(team_cluster.TeamTest):
         self.assertEqual(self.shell(line, "--set=is_executor=true"), ["connected"])
 
     def test_a_volume_that_root_has_written_stays_usable(self):
-        run = ("run", "--volume", "old:/data")
+        run = ("run", "--volume", "old:data")
         self.admin(*run, "--", "sh", "-c", "umask 077; mkdir data/db; id -u >data/db/rows")
         done = self.admin(*run, "--set=confined=true", "--", "sh", "-c", "id -u >>data/db/rows; cat data/db/rows")
         self.assertEqual(done.stdout.split(), ["0", "65534"])

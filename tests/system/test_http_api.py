@@ -255,7 +255,7 @@ class RoutesTest(ApiTest):
         self.assertEqual(self.get(f"jobs/{run}")["state"], "succeeded")
 
     def test_volumes(self):
-        self.deploy("db", volumes=["data:/data"])
+        self.deploy("db", volumes=["data:data"])
         [volume] = [one["name"] for one in self.get("volumes")["volumes"]]
         [snapshot] = [one["name"] for one in self.post(f"volumes/{volume}/snapshot", {"name": "old"})["volumes"]]
         self.post(f"volumes/{snapshot}/assign", {"role": "ops"})

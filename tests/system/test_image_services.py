@@ -224,7 +224,7 @@ class ImageServicesTest(ImageServicesCase):
     def test_removing_a_project_with_its_volumes_spares_external_ones(self):
         db = {"image": self.image("first", "/store/"), "volumes": ["outer:/outer", "inner:/inner"]}
         self.cluster("projects", "create", "mixed", check=True)
-        self.cluster("run", "--project", "mixed", "--volume", "outer:/v", "true", check=True)
+        self.cluster("run", "--project", "mixed", "--volume", "outer:v", "true", check=True)
         self.deploy("mixed", {"db": db}, volumes={"outer": {"external": True}, "inner": {}})
 
         for options in ((), ("--volumes",)):

@@ -66,7 +66,7 @@ class LaptopTest(unittest.TestCase):
         self.assertNotIn("once that is corrected", cluster.output)
         self.assertEqual(len(cluster.json("agents")), 1)
         self.assertEqual(cluster("run", "--cpus", "3", "--", "echo", "fits").stdout, "fits\n")
-        refused = cluster("run", "--set", 'volumes=["/usr/share:/mnt"]', "--", "true")
+        refused = cluster("run", "--set", 'volumes=["/usr/share:mnt"]', "--", "true")
         self.assertIn("`cluster up --host-path /usr/share`", refused.stderr)
 
     @needs_applications

@@ -18,12 +18,12 @@ SERVICE = SMALL + 'kind = "service"\ndeployment.healthy_for = "50ms"\n'
 WEB = SERVICE + 'name = "web"\nshell = "exec sleep 600"\n'
 DB = SERVICE + '''name = "db"
 ordered = true
-volumes = [{ kind = "persistent", source = "data", target = "/data" }]
+volumes = [{ kind = "persistent", source = "data", target = "data" }]
 secrets = [{ name = "pw", variable = "PW" }]
 uploads = ["greeting", "conf"]
 shell = 'echo $PW $(cat greeting conf/a.toml) >> data/starts; exec sleep 600'
 '''
-SHARED = WEB + 'colocate = "files"\nvolumes = [{ kind = "persistent", source = "files", target = "/f", shared = true }]'
+SHARED = WEB + 'colocate = "files"\nvolumes = [{ kind = "persistent", source = "files", target = "f", shared = true }]'
 REPORT = SMALL + 'name = "report"\nschedule = "0 2 29 2 *"\nshell = "true"\n'
 ARCHIVE = SMALL + 'name = "archive"\nschedule = "after report"\nshell = "true"\n'
 

@@ -26,7 +26,7 @@ def copies(context: str, project: str) -> list[tuple[str, str]]:
 
 
 def run_with(context: str, project: str, volume: str, shell: str) -> str:
-    return str(ok(context, "run", "--project", project, "--set", "network.mode=host", "--volume", f"{volume}:/v",
+    return str(ok(context, "run", "--project", project, "--set", "network.mode=host", "--volume", f"{volume}:v",
                   "--", "sh", "-c", shell))
 
 
@@ -105,7 +105,7 @@ class RecoveryTest(TwoClusters):
                          [("lab~notes", "left over"), ("lab~notes", "unused"), ("lab~scrap", "left over")])
         self.assertEqual([run_with("eu", "lab", "notes", "cat v/f") for _ in range(3)], ["new\n"] * 3)
         self.deactivate("eu", second)
-        ok("eu", "deploy", "--project", "lab", "-", input=WEB + 'volumes = ["scrap:/v"]')
+        ok("eu", "deploy", "--project", "lab", "-", input=WEB + 'volumes = ["scrap:v"]')
         until(lambda: "volumes remove lab~scrap" in ok("eu", "why", "lab~web"), 20, "it says why it waits")
         ok("eu", "volumes", "remove", "lab~scrap", "--agent", first)
         until(lambda: rows("eu", "instances", "lab~web"), 30, "it starts")

@@ -63,7 +63,7 @@ class MonitorTest(ClusterTest):
         job, _ = self.submit_and_wait(
             'name = "keeper"\nkind = "service"\ncpus = 0.1\nmem = 32\n'
             'shell = "head -c 100000 /dev/zero > data/file; exec sleep 1000"\n'
-            'volumes = ["precious:/data"]\n')
+            'volumes = ["precious:data"]\n')
         row = until(lambda: [row for row in self.cluster.json("volumes")
                              if row["bytes"] >= 100_000], 30, "the volume's file")[0]
         self.assertEqual(("precious", 1), (row["name"], row["tasks"]))

@@ -95,7 +95,7 @@ volumes: {{common: }}
         code = self.base / "shop/code"
         self.write("blog/compose.yaml", f'services:\n  web: {{{COMMON}, volumes: ["{code}:/code"]}}\n')
         self.assertIn(f"cluster up --host-path {code}", self.deploy("blog", check=False))
-        read = ("run", "--volume", f"{code}:/code", "--", "cat", "code/main")
+        read = ("run", "--volume", f"{code}:code", "--", "cat", "code/main")
         self.assertIn("does not allow", self.cluster(*read).stderr)
         before = self.tasks("shop")
         self.ok("up", "--host-path", str(code))

@@ -163,7 +163,7 @@ class PreflightTest(unittest.TestCase):
         inside = self.cluster("run", "--image", self.image, "--", "/busybox", "wget", "-O-", "--post-data", json.dumps(body),
                               "--header", token, f"http://{address}/containers/create")
         self.assertIn("403 Forbidden", inside.stderr)
-        self.assertIn("does not allow", self.cluster("run", "--volume", bind, "--", "true").stderr)
+        self.assertIn("does not allow", self.cluster("run", "--volume", f"{self.home}/out:mnt", "--", "true").stderr)
         send(self.user, "/containers/own", method="DELETE")
         kept = {json.loads(send(self.user, "/containers/create", body))["Id"][:12] for _ in range(2)}
         self.assertEqual({one.name[-12:] for one in Path(self.cluster.directory).glob("*/host-paths/default.*")}, kept)

@@ -9,7 +9,7 @@ from test_web import address_of
 
 SMALL = 'cpus = 0.01\nmem = 16\nnetwork.mode = "host"\n'
 SERVICE = SMALL + 'kind = "service"\ndeployment.healthy_for = "50ms"\n'
-DATA = 'volumes = [{ kind = "persistent", source = "data", target = "/data" }]\n'
+DATA = 'volumes = [{ kind = "persistent", source = "data", target = "data" }]\n'
 DB = SERVICE + DATA + '''name = "db"
 ordered = true
 network.ports = [{ name = "sql", service_port = 5432 }]

@@ -52,7 +52,7 @@ class SiteDrain(ClusterTest):
         compose.write_text(json.dumps({"name": "shop", "services": services, "volumes": {"data": {}, "files": {}}}))
         self.ok("rights", "grant", "local", "admin")  # Permissions are enforced from now on.
         self.ok("deploy", str(compose))
-        self.ok("run", "--volume", "data:/v", "--", "sh", "-c", "echo idle >v/note")
+        self.ok("run", "--volume", "data:v", "--", "sh", "-c", "echo idle >v/note")
         old_tasks = [task["id"] for task in self.cluster.json("tasks", "--open")]
         for agent in self.cluster.json("agents"):
             self.ok("agents", "label", agent["id"], "cloud=a")
@@ -76,7 +76,7 @@ class SiteDrain(ClusterTest):
             first = int(until(lambda: self.cluster("logs", new).stdout.split(), 30, "it writes")[0])
             self.assertGreater(first, int(self.ok("logs", old).split()[-1]))
         self.ok("agents", "reactivate", "cloud=a")
-        self.assertEqual(self.ok("run", "--volume", "data:/v", "--", "cat", "v/note"), "idle\n")
+        self.assertEqual(self.ok("run", "--volume", "data:v", "--", "cat", "v/note"), "idle\n")
 
 
 if __name__ == "__main__":

@@ -30,7 +30,7 @@ instances = 3
 ordered = true
 command = ["python3", "{program}"]
 env = {{ RELEASE = "{release}" }}
-volumes = ["data:/data:64MiB"]
+volumes = ["data:data:64MiB"]
 cpus = 0.1
 mem = 32
 

@@ -24,7 +24,7 @@ Row = dict[str, Any]
 
 
 def volume_text(csi: str = "", more: str = 'size_max = "8GiB"') -> str:
-    return (f'[[volumes]]\nkind = "persistent"\nsource = "data"\ntarget = "/data"\n{more}\n'
+    return (f'[[volumes]]\nkind = "persistent"\nsource = "data"\ntarget = "data"\n{more}\n'
             f'csi = {{ driver = "disks.example.org"{csi and ", " + csi} }}\n')
 
 
@@ -428,8 +428,8 @@ class ExternalVolumesTest(AgentsTest):
         self.break_call("ControllerPublishVolume", "NOT_FOUND")
         self.assertIn("ControllerPublishVolume: NOT_FOUND", self.run_job("true", shared)["why"])
         self.assertEqual(self.calls("a").count("CreateVolume"), 1)
-        self.assertIn("data is an external volume", self.run_job("true", 'volumes = ["data:/data"]')["why"])
-        self.run_job("true", 'volumes = ["own:/data"]')
+        self.assertIn("data is an external volume", self.run_job("true", 'volumes = ["data:data"]')["why"])
+        self.run_job("true", 'volumes = ["own:data"]')
         self.assertIn("on its own disk", self.run_job("true", shared.replace('"data"', '"own"'))["why"])
 
     def test_a_task_of_another_user_can_write_to_a_new_volume(self) -> None:
@@ -467,7 +467,7 @@ class SettingsTest(unittest.TestCase):
 
 
 class BrokenDiskTest(AgentsTest):
-    VOLUME = 'volumes = ["data:/data"]'
+    VOLUME = 'volumes = ["data:data"]'
 
     def setUp(self) -> None:
         super().setUp()
@@ -488,7 +488,7 @@ class BrokenDiskTest(AgentsTest):
         command("mount", "-o", "remount,ro", self.disk)
         self.assertIn("its disk is read-only", self.run_job("true", self.VOLUME)["why"])
         self.await_problem("its disk is read-only")
-        self.assertEqual(self.run_job("grep kept data/file", 'volumes = ["data:/data:ro"]')["state"], "finished")
+        self.assertEqual(self.run_job("grep kept data/file", 'volumes = ["data:data:ro"]')["state"], "finished")
 
     def test_a_missing_volume_is_not_replaced_by_an_empty_one(self) -> None:
         away = self.base + "/away"

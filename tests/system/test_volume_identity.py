@@ -38,7 +38,7 @@ class VolumeTest(ClusterTest):
         path.write_text(text)
         return str(path)
 
-    def deploy(self, name, more="ordered = true\ncpus = 0.1", volume="data:/data", options=("--wait",)):
+    def deploy(self, name, more="ordered = true\ncpus = 0.1", volume="data:data", options=("--wait",)):
         """Each start adds a line to the file `starts` in the volume."""
         self.run_ok("deploy", *options, self.write(name + ".toml", f"""
             name = "{name}"
@@ -77,7 +77,7 @@ class OneAgentTest(VolumeTest):
     up = ("--masters", "1", "--agents", "1", "--agent-cpus", "1")
 
     def mount(self, role, volume, shell="cat data/f"):
-        return self.cluster("run", "--role", role, "--volume", volume + ":/data", "--", "sh", "-c", shell)
+        return self.cluster("run", "--role", role, "--volume", volume + ":data", "--", "sh", "-c", shell)
 
     def test_a_volume_and_its_snapshots_belong_to_a_role(self):
         self.assertEqual(self.mount("a", "pay", "echo salaries > data/f").returncode, 0)
@@ -147,7 +147,7 @@ class OneAgentTest(VolumeTest):
         self.await_starts("db", 3)
 
     def test_why_names_a_volume_that_has_outgrown_its_size(self):
-        self.deploy("full", volume="data:/data:1MiB")
+        self.deploy("full", volume="data:data:1MiB")
         self.addCleanup(self.remove, "full")
         self.path("agent-1", "full.0.data/big").write_bytes(os.urandom(3 << 20))
         self.await_text("cluster volumes grow full.0.data", "why", "full")
@@ -160,6 +160,7 @@ class DrainTest(VolumeTest):
     def test_an_imported_database_waits_for_its_data(self):
         text = program("import", self.write("db.yaml", DEPLOYMENT)).stdout
         text = re.sub(r"(?m)^image = .*", 'shell = "echo >> data/starts; exec sleep 100000"', text)
+        text = text.replace('"/data"', '"data"')
         text = re.sub(r"(?m)^(host_users|own_system_files|init) = .*", "", text)  # These need an image.
         self.run_ok("deploy", self.write("imported.toml", text))
         self.addCleanup(self.remove, "imported")

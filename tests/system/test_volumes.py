@@ -37,7 +37,7 @@ kind = "service"
 instances = {instances}
 ordered = true
 command = ["python3", "{base}/instance.py", "{base}"]
-volumes = ["data:/data:64MiB", "log:/log"]
+volumes = ["data:data:64MiB", "log:log"]
 checks = [{{ command = ["test", "$(CLUSTER_INDEX)", "-ge", "0"], purpose = "readiness", interval = "500ms" }}]
 cpus = 0.1
 mem = 32
@@ -224,7 +224,7 @@ class CopyTest(VolumeTest):
         self.assertEqual(len(self.acknowledged("db")), 1)
         self.assertIn("already", self.volumes("snapshot", "db.0.data", "monday").stderr)
         self.assertIn("no name for a volume", self.volumes("snapshot", "db", "../x").stderr)
-        other = self.cluster.submit('name = "other"\nshell = "true"\nvolumes = ["db.0.data.monday:/data"]\ncpus = 0.1')
+        other = self.cluster.submit('name = "other"\nshell = "true"\nvolumes = ["db.0.data.monday:data"]\ncpus = 0.1')
         until(lambda: "belongs to instance 0 of service db" in self.cluster("why", other).stdout, 30, "it is refused")
         self.cluster("kill", other)
 

@@ -104,7 +104,7 @@ class Upgrade:
     def use_newest_format(self) -> None:
         self.check(f"format {await_newest_format(self.new)} is in use")
         for cli in (self.old, self.new):
-            output = cli.run("run", "--cpus", "0.01", "--volume", "late:/data", "--", "echo", "hello")
+            output = cli.run("run", "--cpus", "0.01", "--volume", "late:data", "--", "echo", "hello")
             expect(output.strip(), "hello", "the output of a new task on an old agent")
 
     def retire_old_tasks(self) -> None:

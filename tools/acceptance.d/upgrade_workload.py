@@ -42,7 +42,7 @@ STORE = """
 kind = "service"
 ordered = true
 command = ["sleep", "infinity"]
-volumes = ["data:/data"]
+volumes = ["data:data"]
 """
 BATCH = """
 attempts = 1

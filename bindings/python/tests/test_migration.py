@@ -13,7 +13,7 @@ kind = "service"
 ordered = true
 network.mode = "host"
 deployment.healthy_for = "50ms"
-volumes = [{ kind = "persistent", source = "data", target = "/data" }]
+volumes = [{ kind = "persistent", source = "data", target = "data" }]
 secrets = [{ name = "pw", variable = "PW" }]
 shell = "echo $PW >> data/starts; exec sleep 600"
 '''

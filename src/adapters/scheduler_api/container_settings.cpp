@@ -96,6 +96,12 @@ Result<void> read_volume(const mesos::Volume& volume, bool has_driver, TaskSpec&
                     .read_only = volume.mode() == mesos::Volume::RO};
   std::string host_path = volume.host_path();
   if (volume.source().type() == Source::HOST_PATH) host_path = volume.source().host_path().path();
+  const std::string& path = volume.container_path();
+  if (spec.settings.image.empty() && path.starts_with('/') && path != host_path &&
+      volume.source().type() != Source::SECRET) {
+    return refuse_container("The volume at '" + path +
+                            "' needs an image, or a path that is relative to the sandbox");
+  }
   if (!host_path.empty()) {
     // A relative path is one in the sandbox.
     mount.kind = host_path.starts_with('/') ? VolumeKind::host

@@ -233,7 +233,7 @@ Result<void> check_external_volumes(ApplicationRun& run) {
               Errc::not_found,
               fmt::format(
                   "{0} needs the external volume {1}, which project {2} lacks; restore a "
-                  "backup, or create it with `cluster run --project {2} --volume {1}:/v true`",
+                  "backup, or create it with `cluster run --project {2} --volume {1}:v true`",
                   job.spec.name, mount.source, run.spec.project)};
         }
         // The agent checks it again, unless that would change a job which has used the volume.

@@ -132,6 +132,9 @@ TEST_CASE("what a container cannot get is refused by name", "[mesos]") {
                    R"({"type":"DOCKER_VOLUME","docker_volume":{"name":"v",)" +
                    fields + "}}}]");
   };
+  CHECK_THAT(refusal(R"("type":"MESOS","volumes":[{"mode":"RW","container_path":"/d",)"
+                     R"("host_path":"/srv"}])"),
+             Catch::Contains("'/d' needs an image"));
   const auto with_linux = [&](const std::string& fields) {
     return refusal(R"("type":"MESOS","linux_info":{)" + fields + "}");
   };

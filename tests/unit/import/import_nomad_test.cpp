@@ -345,6 +345,15 @@ TEST_CASE("all paths below /local move into the sandbox, and those of the machin
   CHECK(docker.only().settings.network.mode == NetworkMode::cluster);
 }
 
+TEST_CASE("a task of Nomad without an image cannot mount a volume at an absolute path",
+          "[import]") {
+  const Converted exec = convert(job(R"(volume "v" { source = "v" })",
+                                     R"(volume_mount { volume = "v", destination = "/data" })",
+                                     R"(command = "/bin/db")", "exec"));
+
+  CHECK(exec.says("needs an image"));
+}
+
 TEST_CASE("a template of Nomad that lists instances becomes a template", "[import]") {
   const std::string api = R"hcl(job "backend" {
   group "g" {

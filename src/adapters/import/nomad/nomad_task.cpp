@@ -422,6 +422,8 @@ class TaskReader {
       const std::string target = in.text("destination");
       const bool is_read_only = in.truth("read_only", false);
       if (volume == group_.volumes.end()) return in.fatal("volume", "names no volume of the group");
+      if (!has_image_ && target.starts_with('/'))
+        return in.fatal("destination", "needs an image, or must be relative to the sandbox");
       VolumeMount& mount = settings_.volumes.emplace_back(volume->second);
       mount.target = target;
       mount.read_only = mount.read_only || is_read_only;

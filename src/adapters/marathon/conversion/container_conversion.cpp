@@ -43,7 +43,10 @@ class VolumeReader {
     if (mode != "RW" && mode != "RO") volume.fatal("mode", "is RW or RO");
     mount.read_only = mode == "RO";
     const std::string host_path = volume.text("hostPath");
-    if (const std::string secret = volume.text("secret"); !secret.empty()) {
+    const std::string secret = volume.text("secret");
+    if (settings_.image.empty() && secret.empty() && path.starts_with('/') && path != host_path)
+      volume.refuse("containerPath", "needs an image, or must be relative to the sandbox");
+    if (!secret.empty()) {
       const auto known = to_.secrets.find(secret);
       if (known == to_.secrets.end()) return volume.fatal("secret", "names no entry of secrets");
       settings_.secrets.push_back({.name = known->second, .file = mount.target});
