@@ -451,7 +451,7 @@ class SettingsTest(unittest.TestCase):
                 (service_text(volume.replace("disks.example.org", "a/b")), "write the name of a plug-in"),
                 (service_text(volume.replace('"persistent"', '"tmpfs"').replace('source = "data"', "")),
                  'only used with the kind "persistent"'),
-                (service_text(volume + volume_text('id = "v"').replace("/data", "/other")), "give both the same")]:
+                (service_text(volume + volume_text('id = "v"').replace('target = "data', 'target = "other')), "give both the same")]:
             with self.subTest(reason), tempfile.NamedTemporaryFile("w", suffix=".toml") as file:
                 file.write(text)
                 file.flush()
