@@ -31,6 +31,7 @@
 #include "agentlib/process/run_files.hpp"
 #include "agentlib/storage/task_pause.hpp"
 #include "base/files/file_stream.hpp"
+#include "base/task/check_label.hpp"
 #include "exec_identity.hpp"
 #include "exec_secrets.hpp"
 #include "network/network_check.hpp"
@@ -106,6 +107,8 @@ void reset_signals() {
 int check(const Request& request) {
   reset_signals();
   const auto& arguments = request.arguments;
+  if (request.way == exec_tcp && arguments.back() == cluster::listeners_argument)
+    return check_listeners(arguments.front());
   if (request.way == exec_tcp) return check_tcp(request.server) ? 0 : 1;
   const std::string path = arguments.size() > 1 ? arguments[1] : "/";
   if (request.way == exec_http) return check_http(request.server, path) ? 0 : 1;
@@ -207,7 +210,13 @@ void signal_command(const LaunchOrder& order, pid_t task, int number) {
   if (request.way == exec_archive)
     ::_exit(run_archive(request.arguments.front(), request.arguments.back(), owner));
   if (request.way == exec_connect) {
-    write_all(1, why_no_connection(request.arguments.back(), request.arguments.front()));
+    const std::string& address = request.arguments.back();
+    const std::string& port = request.arguments.front();
+    if (address != cluster::listeners_argument) {
+      write_all(1, why_no_connection(address, port));
+    } else if (const int local = look_at_listeners(port).loopback_port; local != 0) {
+      write_all(1, std::to_string(local));
+    }
     ::_exit(0);
   }
   if (request.way == exec_read_files || request.way == exec_write_files) {

@@ -369,7 +369,8 @@ AgentSupport find_support(const AgentOptions& options, const AgentId& agent,
   support.files.network = {.directory = network_directory(options.directory),
                            .bridge_range = options.network.bridge_range,
                            .mtu = options.network.mtu,
-                           .host_address = mapped_ports_address(options)};
+                           .host_address = mapped_ports_address(options),
+                           .is_isolating = options.network.range != "none"};
   return support;
 }
 

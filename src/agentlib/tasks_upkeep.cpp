@@ -20,10 +20,12 @@ void Tasks::on_image_check(const TaskKey& key, const HealthCheck& check) {
 // The task's process runs.
 void Tasks::watch(const Timestamp& at, Task& task) {
   if (!task.policy.checks.empty() || !task.policy.container_checks.empty() ||
-      task.policy.image_check) {
+      task.policy.image_check || !task.policy.served_ports.empty()) {
     task.checks.emplace(task.policy.checks, at.now, task.row.status);
     if (task.policy.image_check)
       task.checks->add_of_image(*task.policy.image_check, at.now, task.row.status);
+    if (!task.policy.served_ports.empty())
+      task.checks->add_of_listeners(task.policy.served_ports, at.now, task.row.status);
     for (const auto& [container, checks] : task.policy.container_checks) {
       task.checks->add(container, checks, at.now, task.row.status);
     }

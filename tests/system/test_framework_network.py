@@ -30,10 +30,12 @@ from test_confinement import StandIn
 HOSTS = {1: "m1", 2: address(102), 3: "m3"}
 LAPTOP, STRANGER = address(254), address(253)
 DRIVER_PORT = 7077
+CLOSED_PORT = 31999  # The firewall admits the agents' other ports.
 PROGRAMS = ("nft", "ip", "iptables", "busybox", "skopeo")
 FIREWALL = f"""table inet wall {{
     chain input {{ type filter hook input priority 0; policy drop; iif lo accept; ct state established,related accept;
-        tcp dport {{ 7001, 5050, {DRIVER_PORT} }} accept; udp dport 4789 accept; }}
+        tcp dport {{ 7001, 5050, {DRIVER_PORT} }} accept; udp dport 4789 accept;
+        meta l4proto {{ tcp, udp }} th dport {{ 31000-{CLOSED_PORT - 1}, 61952-65535 }} accept; }}
     chain forward {{ type filter hook forward priority 0; policy drop; iifname cluster0 accept; oifname cluster0 accept; }}; }}"""
 
 
@@ -152,6 +154,9 @@ class FrameworkNetwork(unittest.TestCase):
 
     def check_mesh(self, peers):
         for server in peers:
+            # The first datagram only asks the firewall.
+            with socket.socket(type=socket.SOCK_DGRAM) as first:
+                first.sendto(b"?", (server.host, server.port))
             for place in places_of(server):
                 self.assertEqual(ask(*place), server.name, place)
                 for client in peers:
@@ -209,6 +214,10 @@ class FrameworkNetwork(unittest.TestCase):
     def test_a_host_that_the_task_never_called_reaches_only_offered_ports(self):
         peer = self.peers[0]
         self.assertEqual([ask(peer.host, port, source=(STRANGER, 0)) for port in (peer.port, peer.random_port)], ["a", "refused"])
+
+    def test_the_firewall_decides_about_other_machines(self) -> None:
+        [peer] = self.launch(self.web, 2, "walled", port=CLOSED_PORT)
+        self.assertEqual((ask(peer.host, peer.port), self.peers[0]("ask", peer.host, peer.port)), ("silent", "walled"))
 
     def test_tasks_of_executors_and_groups(self):
         peers = self.launch(self.web, 2, "early", kind="executor") + self.launch(self.web, 2, "late", kind="executor")

@@ -10,6 +10,7 @@ import json
 import os
 import pathlib
 import shutil
+import socket
 import subprocess
 import tarfile
 import unittest
@@ -46,6 +47,8 @@ while True:
     with open('answer', 'w') as out: out.write(answers)
 """
 ONCE = CONNECT + "import sys; print(*map(connect, sys.argv[1:]))"
+# Listens at the address that is its argument, on its first port.
+LISTENER = "import os, signal, socket, sys; s = socket.create_server((sys.argv[1], int(os.environ['PORT0']))); signal.pause()"
 READY = 'checks = [{ kind = "tcp", port = 7000, purpose = "readiness", interval = "300ms" }]\n'
 SERVICES = {
     "shop~web": (1, 'network = { segments = ["default", "back"] }'),
@@ -55,7 +58,7 @@ SERVICES = {
     "blog~web": (1, 'network = { publish = ["7200:7000"] }'),
     "plain": (1, 'network = { mode = "host", names = true }'),
     "default-db": (2, 'network = { ports = ["sql=7000"] }'),
-    "bridged": (2, 'network = { mode = "bridge", ports = ["tcp=7000"] }'),
+    "bridged": (2, 'network = { mode = "bridge", ports = [{ name = "tcp", port = 7000, host_port = 31090 }] }'),
 }
 
 
@@ -156,8 +159,7 @@ class TaskNetworkTest(unittest.TestCase):
 
     def test_only_published_ports_are_open_to_other_machines(self):
         command("ip", "route", "replace", self.cache, "via", address(2))
-        mapped = self.rows["bridged"]["ports"][0]["port"]
-        closed = [f"{address(2)}:{port}" for port in (7000, 31000, 31001) if port != mapped] + [self.cache]
+        closed = [f"{address(2)}:{port}" for port in (7000, 31000, 31001)] + [self.cache]
         self.assertEqual(set(connect_from([], *closed)), {"refused"})
         self.assertEqual(connect_from([], f"{address(1)}:7200", f"{address(2)}:7200"),
                          [self.gateway(self.web), self.gateway(self.db)])
@@ -168,10 +170,39 @@ class TaskNetworkTest(unittest.TestCase):
 
     def test_a_declared_port_of_the_default_project_is_closed_to_other_machines_and_projects(self):
         row = self.rows["default-db"]
-        places = [f"{address(2)}:{port}" for port in range(31000, 31004)
-                  if port != self.rows["bridged"]["ports"][0]["port"]]
+        places = [f"{address(2)}:{port}" for port in range(31000, 31004)]
         self.assertEqual(set(connect_from([], *places) + self.ask("blog~web", row["address"], *places)), {"refused"})
         self.assertEqual(self.ask("plain", "default-db"), [self.gateway(self.web)])
+
+    def test_mapped_ports_admit_only_agents_unless_they_are_host_ports(self) -> None:
+        both = 'ports = [{ port = 7000 }, { port = 7000, service_port = 7001, host_port = 31091 }]'
+        for name, machine, network in (("written", 2, 'mode = "bridge", ports = ["7000"]'), ("mixed", 2, both),
+                                       ("rootless", 3, both)):
+            with self.subTest(name):
+                self.addCleanup(self.cluster, "kill", "--wait", name)
+                self.cluster.deploy(placed(name, machine, [PEER]) + f'kind = "service"\n{READY}network = {{ {network} }}')
+                private, *others = (f"{address(machine)}:{one['port']}" for one in self.cluster.instances(name)[0]["ports"])
+                self.assertEqual(connect_from([], private, *others), ["refused"] + [address(254)] * len(others))
+                self.assertEqual(connect_from(on(1), private), [address(1)])
+                self.assertNotIn(connect_from(on(machine), private)[0], ("refused", "TimeoutError"))
+        # A neighbour cannot go around the mappings either.
+        own = self.run_cluster("exec", "written", "--", "hostname", "-I").split()[0]
+        command("ip", "route", "replace", own, "via", address(2))
+        self.assertEqual(connect_from([], own), ["refused"])
+
+    def test_the_input_chain_of_a_firewall_decides_about_host_ports(self) -> None:
+        place = f"{address(2)}:31090"
+        command("ip", "address", "add", f"{address(253)}/24", "dev", "bridge0")
+        self.addCleanup(command, "ip", "address", "delete", f"{address(253)}/24", "dev", "bridge0")
+        command(*on(2), "nft", "table inet wall { chain input { type filter hook input priority 0; tcp dport 31090 drop; }; }")
+        self.addCleanup(command, *on(2), "nft", "delete table inet wall")
+        until(lambda: connect_from([], place) == ["TimeoutError"], 15, "the port is closed")
+        self.assertEqual(connect_from(on(1), place), [address(1)])
+
+        command(*on(2), "nft", f"insert rule inet wall input ip saddr {address(254)} tcp dport 31090 accept")
+        until(lambda: connect_from([], place) == [address(254)], 15, "the operator has opened it")
+        with self.assertRaises(TimeoutError):
+            socket.create_connection((address(2), 31090), 3, (address(253), 0))
 
     def test_the_input_chain_of_a_firewall_decides_about_published_ports(self):
         place = f"{address(2)}:7200"
@@ -188,13 +219,12 @@ class TaskNetworkTest(unittest.TestCase):
                 command(*on(2), "nft", "delete table inet wall")
 
     def test_an_update_that_listens_only_on_loopback_fails(self):
-        listen = "import os, signal, socket, sys; s = socket.create_server((sys.argv[1], int(os.environ['PORT0']))); signal.pause()"
         for machine, mode in ((2, "cluster"), (2, "host"), (2, "bridge"), (3, "cluster")):
             name = f"local-{mode}-{machine}"
             self.addCleanup(self.cluster, "kill", "--wait", name)
 
             def deploy(host, machine=machine, mode=mode, name=name):
-                text = placed(name, machine, [listen, host]) + (
+                text = placed(name, machine, [LISTENER, host]) + (
                     f'kind = "service"\nnetwork = {{ mode = "{mode}", ports = [{{ name = "tcp" }}] }}\n'
                     'checks = [{ kind = "tcp", interval = "200ms", grace = "3s" }]\n'
                     'deployment = { healthy_for = "1ms", failures_max = 1 }\n')
@@ -205,6 +235,31 @@ class TaskNetworkTest(unittest.TestCase):
                 failed = deploy("127.0.0.1")
                 self.assertEqual(failed.returncode, 1)
                 self.assertIn("listens only on 127.0.0.1", failed.stdout + failed.stderr)
+
+    def test_such_an_update_rolls_back_without_a_network_check_too(self) -> None:
+        own = LISTENER.replace("os.environ['PORT0']", "7000")
+        probe = json.dumps(["python3", "-c", "import socket; socket.create_connection(('127.0.0.1', 7000))"])
+        for name, machine, script, settings in (
+                ("exposed", 2, own, 'network = { ports = ["admin=9", "http=7000"] }\nexpose = { port = "http" }'),
+                ("on-host", 2, LISTENER, 'network = { mode = "host", ports = ["http"] }\nexpose = { path = "/host" }'),
+                ("published", 3, own, 'network = { publish = ["7201:7000"] }'),
+                ("by-command", 2, own, f'network = {{ ports = ["7000"] }}\nchecks = [{{ command = {probe}, interval = "100ms" }}]')):
+            with self.subTest(name):
+                self.addCleanup(self.cluster, "kill", "--wait", name)
+                text = f'kind = "service"\n{settings}\n'
+                self.cluster.deploy(placed(name, machine, [script, "0.0.0.0"]) + text)
+                [before] = self.cluster.instances(name)
+                failed = self.cluster("deploy", "--wait", self.cluster.file(
+                    placed(name, machine, [script, "127.0.0.1"]) + text + 'deployment = { deadline = "10s" }'))
+                self.assertEqual(failed.returncode, 1)
+                self.assertIn("listens only on 127.0.0.1", failed.stdout + failed.stderr)
+                self.assertEqual([row["task"] for row in self.cluster.instances(name) if row["ready"]], [before["task"]])
+
+    def test_a_service_need_not_listen_at_its_port(self) -> None:
+        self.addCleanup(self.cluster, "kill", "--wait", "silent")
+        self.cluster.deploy(placed("silent", 2, ["import signal; signal.pause()"]) +
+                            'kind = "service"\nnetwork = { publish = ["7202:7000"] }')
+        self.assertEqual([row["ready"] for row in self.cluster.instances("silent")], [True])
 
     def test_programs_of_machines_reach_tasks(self):
         self.assertEqual(connect_from(on(1), self.web, self.db), [self.gateway(self.web)] * 2)
@@ -314,6 +369,27 @@ class TaskNetworkTest(unittest.TestCase):
         until(lambda: connect_from([], f"{address(3)}:31050") == ["hello"], 15, "a host port is open to all")
         self.assertIn("projects are not isolated", self.run_cluster("why", "shop~redis"))
         self.assertRegex(self.run_cluster("agents", "--features"), "network.address .*does not run as root")
+
+
+@unittest.skipUnless(os.getuid() == 0 and all(map(shutil.which, PROGRAMS)), f"needs root and {', '.join(PROGRAMS)}")
+class EarlierServicesTest(unittest.TestCase):
+    def test_they_keep_their_ports_and_doctor_says_what_will_change(self) -> None:
+        cluster = Machines(1)
+        self.addCleanup(cluster.remove)
+        cluster.commands["master"][0] = os.environ["CLUSTER_PREVIOUS"]
+        cluster.start()
+        rest = 'kind = "service"\n' + READY
+        cluster.deploy(placed("db", 1, [PEER]) + rest + 'network = { mode = "bridge", ports = ["sql=7000"] }')
+        cluster.deploy(placed("web", 1, [LISTENER.replace("os.environ['PORT0']", "7000"), "127.0.0.1"]) + rest +
+                       'network = { publish = ["7200:7000"] }')
+
+        port = cluster.instances("db")[0]["ports"][0]["port"]
+        self.assertEqual(connect_from([], f"{address(1)}:{port}"), [address(254)])
+        said = " ".join(cluster("doctor").stdout.split())
+        self.assertRegex(said, f'Service db is open to all machines at port {port} of m1.*publish = ."7000:7000".')
+        self.assertIn("iptables -A INPUT -p tcp --dport 7200 -j ACCEPT", said)
+        self.assertRegex(said, "Service web answers only on loopback.*port 7000")
+        self.assertNotIn("Service db answers only", said)
 
 
 @unittest.skipUnless(os.getuid() == 0 and all(map(shutil.which, PROGRAMS)), f"needs root and {', '.join(PROGRAMS)}")

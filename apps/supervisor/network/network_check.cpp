@@ -5,6 +5,7 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -18,6 +19,9 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <fstream>
+#include <map>
+#include <sstream>
 #include <string_view>
 
 #include "agentlib/container/network_plugins.hpp"
@@ -25,6 +29,7 @@
 #include "base/files/owned_file.hpp"
 #include "base/files/record_fields.hpp"
 #include "base/files/whole_file.hpp"
+#include "base/task/check_label.hpp"
 
 using namespace cluster::agentlib;
 
@@ -178,7 +183,74 @@ int read_final_status(int file, std::uint16_t port) {
   ::_exit(1);
 }
 
+// The kernel prints an address as hexadecimal words in the machine's byte order.
+std::string address_in_table(const std::string& digits) {
+  constexpr std::size_t word_digits = 8;
+  std::uint32_t words[4] = {};
+  for (std::size_t i = 0; i < 4 && i * word_digits < digits.size(); ++i) {
+    const std::string word = digits.substr(i * word_digits, word_digits);
+    words[i] = static_cast<std::uint32_t>(std::strtoul(word.c_str(), nullptr, 16));
+  }
+  char text[INET6_ADDRSTRLEN] = {};
+  ::inet_ntop(digits.size() > word_digits ? AF_INET6 : AF_INET, words, text, sizeof text);
+  const std::string address = text;
+  return address.starts_with("::ffff:") ? address.substr(address.rfind(':') + 1) : address;
+}
+
+// Returns the addresses of this network's TCP listeners, by their ports.
+std::map<int, std::vector<std::string>> read_listeners() {
+  std::map<int, std::vector<std::string>> listeners;
+  for (const char* path : {"/proc/self/net/tcp", "/proc/self/net/tcp6"}) {
+    std::ifstream table(path);
+    std::string line;
+    std::getline(table, line);
+    // A line is "0: 0100007F:1F90 00000000:0000 0A ...", and listeners come first.
+    while (std::getline(table, line)) {
+      std::ranges::replace(line, ':', ' ');
+      std::string digits;
+      std::string skipped;
+      int port = 0;
+      int state = 0;
+      std::istringstream(line) >> skipped >> digits >> std::hex >> port >> skipped >> skipped >>
+          state;
+      if (state != TCP_LISTEN) break;
+      listeners[port].push_back(address_in_table(digits));
+    }
+  }
+  return listeners;
+}
+
+bool is_loopback_text(const std::string& address) {
+  return address.starts_with("127.") || address == "::1";
+}
+
 }  // namespace
+
+ListenerFindings look_at_listeners(const std::string& ports) {
+  auto listeners = read_listeners();
+  ListenerFindings found;
+  std::istringstream words(ports);
+  for (std::string word; words >> word;) {
+    const int port = std::atoi(word.c_str());
+    const std::vector<std::string>& addresses = listeners[port];
+    if (addresses.empty()) {
+      found.is_one_missing = true;
+    } else if (std::ranges::all_of(addresses, is_loopback_text)) {
+      found.loopback_port = port;
+      found.loopback_address = addresses.front();
+    }
+  }
+  return found;
+}
+
+int check_listeners(const std::string& ports) {
+  const ListenerFindings found = look_at_listeners(ports);
+  if (found.loopback_port == 0) return found.is_one_missing ? cluster::exit_of_missing_listener : 0;
+  complain(static_cast<std::uint16_t>(found.loopback_port),
+           "the server listens only on " + found.loopback_address +
+               ", which its clients do not reach; let it listen on all addresses");
+  return cluster::exit_of_loopback_listener;
+}
 
 CheckedServer find_checked_server(const std::string& run, std::uint16_t port) {
   // A sidecar's directory is RUN/containers/NAME.

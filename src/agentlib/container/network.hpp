@@ -23,6 +23,7 @@ struct NetworkContext {
   std::uint32_t mtu = 0;       // 0: the plugin's default.
   std::string host_address{};  // Without root, mapped ports are open only here; empty: everywhere.
   std::string hostname{};      // Others reach the machine by this name.
+  bool is_isolating = true;    // False: the operator has switched the task network off.
 };
 
 // Returns the plugins for the mode `cni`, or else those of `bridge`. The nth port mapping gets the

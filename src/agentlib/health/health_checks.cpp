@@ -14,6 +14,10 @@ constexpr Duration check_pause_min = std::chrono::milliseconds(100);
 constexpr Duration tell_pause_min = std::chrono::seconds(10);
 constexpr Duration tell_pause_max = std::chrono::minutes(10);
 
+// Between these limits, the pause after a look at the listeners is a quarter of the task's age.
+constexpr Duration listeners_pause_min = std::chrono::milliseconds(500);
+constexpr Duration listeners_pause_max = std::chrono::seconds(30);
+
 }  // namespace
 
 HealthChecks::HealthChecks(const std::vector<HealthCheck>& checks, Time started,
@@ -38,12 +42,25 @@ void HealthChecks::add_of_image(const HealthCheck& check, Time started, const Ta
   items_.back().is_of_image = true;
 }
 
+void HealthChecks::add_of_listeners(const std::string& ports, Time started,
+                                    const TaskStatus& known) {
+  items_.push_back(
+      {.check = {.kind = CheckKind::tcp, .purpose = CheckPurpose::readiness, .command = {ports}},
+       .container = {},
+       .started = started,
+       .next = started + listeners_pause_min,
+       .is_of_listeners = true});
+  if (known.ready == false) items_.back().is_passing = false;
+}
+
 HealthChecks::Due HealthChecks::on_time(Time now) {
   Due due;
   for (Item& item : items_) {
     if (item.running != 0 && item.timeout_at <= now) {
       due.abandon.push_back(item.running);
-      finish(now, item, "no answer within " + seconds_text(item.check.timeout));
+      finish(now, item,
+             item.is_of_listeners ? listeners_unknown
+                                  : "no answer within " + seconds_text(item.check.timeout));
     }
     if (item.running != 0 || item.next > now) continue;
     item.running = ++last_number_;
@@ -68,13 +85,21 @@ void HealthChecks::on_queued(Time now, std::uint64_t number, bool is_waiting) {
 }
 
 void HealthChecks::finish(Time now, Item& item, const std::string& problem) {
-  item.running = 0;
   item.timeout_at = time_never;
+  if (item.is_of_listeners) return finish_listeners(now, item, problem);
+  item.running = 0;
   if (problem.empty()) {
     item.failures = 0;
-    item.is_passing = true;
+    const auto listeners = std::ranges::find_if(items_, &Item::is_of_listeners);
+    if (item.is_passing == true || listeners == items_.end() || listeners->next == time_never) {
+      item.is_passing = true;
+    } else if (item.held_after == 0) {
+      item.held_after = last_number_;
+      listeners->next = now;
+    }
     return;
   }
+  item.held_after = 0;
   if (now < item.started + item.check.grace) {
     if (!item.is_passing.has_value() && item.check.start_interval > Duration()) {
       item.next = now + std::max(item.check.start_interval, check_pause_min);
@@ -97,6 +122,32 @@ void HealthChecks::finish(Time now, Item& item, const std::string& problem) {
              problem;
 }
 
+void HealthChecks::finish_listeners(Time now, Item& item, const std::string& problem) {
+  const std::uint64_t number = std::exchange(item.running, 0);
+  item.next = problem.empty()
+                  ? time_never
+                  : now + std::clamp<Duration>((now - item.started) / 4, listeners_pause_min,
+                                               listeners_pause_max);
+  if (problem.empty() || problem == listener_missing) {
+    if (item.is_passing == false) item.is_passing = true;
+    if (std::exchange(item.failures, 0) > 0) problem_.clear();
+  } else if (problem != listeners_unknown) {
+    item.is_passing = false;
+    item.failures += 1;
+    cause_ = problem;
+    problem_ = "its port check failed: " + problem;
+  }
+  for (Item& other : items_) {
+    if (other.held_after == 0) continue;
+    if (other.held_after < number || problem.empty()) {
+      other.held_after = 0;
+      other.is_passing = true;
+    } else {
+      item.next = now;
+    }
+  }
+}
+
 void HealthChecks::on_told(Time now) {
   told_cause_ = cause_;
   tell_pause_ =
@@ -110,6 +161,7 @@ void HealthChecks::begin_anew(Time now, const std::string& container) {
     item.started = now;
     item.next = std::max(item.next, now + item.check.delay);
     item.failures = 0;
+    item.held_after = 0;
     item.is_passing.reset();
   }
 }
@@ -146,6 +198,7 @@ std::optional<bool> HealthChecks::ready() const {
   std::optional<bool> all;
   for (const Item& item : items_) {
     if (item.check.purpose != CheckPurpose::readiness && !item.is_of_image) continue;
+    if (item.is_of_listeners && !item.is_passing.has_value()) continue;
     if (item.is_passing != true) return false;
     all = true;
   }

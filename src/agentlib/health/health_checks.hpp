@@ -26,6 +26,11 @@ class HealthChecks {
   // Masters do not know whether an image has a check, so it always decides about readiness too.
   void add_of_image(const HealthCheck& check, Time started, const TaskStatus& known);
 
+  // Looks at the task's listening sockets until each of these ports has one that clients reach. The
+  // task is not ready while it listens only on loopback at one of them. A port without a listener
+  // proves nothing, and neither does loopback end the task: a database may be set up that way.
+  void add_of_listeners(const std::string& ports, Time started, const TaskStatus& known);
+
   struct Probe {
     std::uint64_t number = 0;  // Unique within this object.
     HealthCheck check{};
@@ -68,9 +73,14 @@ class HealthChecks {
     std::uint32_t failures = 0;        // Since the last success.
     std::optional<bool> is_passing{};  // None: it has not decided yet.
     bool is_of_image = false;
+    bool is_of_listeners = false;
+    // It has succeeded, but passes only after a look at the listeners with a higher number than
+    // this. Otherwise a command that asks loopback would complete a deployment first. 0: no wait.
+    std::uint64_t held_after = 0;
   };
 
   void finish(Time now, Item& item, const std::string& problem);
+  void finish_listeners(Time now, Item& item, const std::string& problem);
   void begin_anew(Time now, const std::string& container);
 
   std::vector<Item> items_;

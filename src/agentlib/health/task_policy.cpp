@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/task/check_label.hpp"
 #include "base/task/task_ports.hpp"
 
 namespace cluster::agentlib {
@@ -36,6 +37,8 @@ TaskPolicy policy_of(const TaskSpec& spec) {
     if (container.checks.empty()) continue;
     complete(policy.container_checks[container.name] = container.checks);
   }
+  if (const auto ports = spec.labels.find(served_ports_label); ports != spec.labels.end())
+    policy.served_ports = ports->second;
   return policy;
 }
 

@@ -37,6 +37,14 @@ inline bool is_ended_early(const TaskStatus& status) {
          status.reason == reason_machine_restarted || status.reason == reason_disk_quota;
 }
 
+// A look at a task's listeners is a TCP check whose only command is the list of ports. Each problem
+// other than these two describes a listener on loopback.
+inline bool is_of_listeners(const HealthCheck& check) {
+  return check.kind == CheckKind::tcp && check.port == 0 && !check.command.empty();
+}
+inline constexpr const char* listener_missing = "a port has no listener";
+inline constexpr const char* listeners_unknown = "the listeners are unknown";
+
 struct TaskPolicy {
   Duration kill_grace{};
   RestartPolicy restart{};
@@ -44,6 +52,7 @@ struct TaskPolicy {
   std::vector<HealthCheck> checks{};  // With the ports that they use.
   std::map<std::string, std::vector<HealthCheck>> container_checks{};  // By containers.
   std::optional<HealthCheck> image_check{};                            // The launcher reports it.
+  std::string served_ports{};                                          // See `served_ports_label`.
 
   // `restarts` counts those that were made before this end.
   bool restarts_after(const TaskEnd& end, bool is_unhealthy, std::uint32_t restarts) const;

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "agentlib/health/task_policy.hpp"
 #include "api/model/job.hpp"
 #include "base/random.hpp"
+#include "base/task/check_label.hpp"
 #include "base/task/framework_names.hpp"
 #include "cluster/project_names.hpp"
 
@@ -27,6 +29,7 @@ TaskEntry entry_of(const TaskKey& task, const HealthCheck& check) {
     case CheckKind::tcp:
       entry.way = exec_tcp;
       entry.arguments = {port};
+      if (is_of_listeners(check)) entry.arguments = {check.command.front(), listeners_argument};
       break;
     case CheckKind::http:
     case CheckKind::https:
@@ -53,6 +56,22 @@ std::string problem_of_check(const wire::ExecOutput& end, const std::string& las
                               : "exit code " + std::to_string(end.exit->code);
   const std::string line = last_line(last_words);
   return line.empty() ? how : how + ": " + line;
+}
+
+bool looks_at_listeners(const TaskEntry& entry) {
+  return entry.way == exec_tcp && entry.arguments.back() == listeners_argument;
+}
+
+std::string problem_of_listeners(const wire::ExecOutput& end, const std::string& last_words) {
+  if (end.exit == TaskExit{}) return {};
+  if (end.exit == TaskExit{.code = exit_of_loopback_listener}) return last_line(last_words);
+  return end.exit == TaskExit{.code = exit_of_missing_listener} ? listener_missing
+                                                                : listeners_unknown;
+}
+
+// Returns the problem of a check that the machine could not run.
+std::string problem_of_error(const TaskEntry& entry, const Error& why) {
+  return looks_at_listeners(entry) ? listeners_unknown : why.context;
 }
 
 }  // namespace
@@ -123,7 +142,7 @@ void TaskProber::start_waiting() {
 }
 
 void TaskProber::on_not_started(const Key& key, Check& check, const Error& why) {
-  if (why.code == Errc::invalid_argument) return finish(key, why.context);
+  if (why.code == Errc::invalid_argument) return finish(key, problem_of_error(check.entry, why));
   check.is_running = false;
   running_ -= 1;
   Project& project = project_of(key.first);
@@ -152,7 +171,7 @@ void TaskProber::read(const Key& key) {
 void TaskProber::on_output(const Key& key, std::uint64_t session, Result<wire::AdminBody> body) {
   const auto found = checks_.find(key);
   if (found == checks_.end() || found->second.entry.session != session) return;
-  if (!body) return finish(key, body.error().context);
+  if (!body) return finish(key, problem_of_error(found->second.entry, body.error()));
   const auto& output = body->get<wire::ExecOutput>();
   Check& check = found->second;
   check.output += output.output.size();
@@ -165,7 +184,8 @@ void TaskProber::on_output(const Key& key, std::uint64_t session, Result<wire::A
     check.last_words.erase(0, check.last_words.size() - last_words_max);
   }
   if (!output.ended) return read(key);
-  finish(key, problem_of_check(output, check.last_words));
+  finish(key, looks_at_listeners(check.entry) ? problem_of_listeners(output, check.last_words)
+                                              : problem_of_check(output, check.last_words));
 }
 
 void TaskProber::finish(const Key& key, const std::string& problem) {

@@ -75,7 +75,10 @@ class AgentNetworking final : public NetworkModule {
       return std::move(ready).error();
     if (auto named = prepare_host_alias(request.spec, options.network, request.run); !named)
       return named;
-    return map_extra_ports(request.spec, exposed_ports, request.run);
+    if (auto mapped = map_extra_ports(request.spec, exposed_ports, request.run); !mapped)
+      return mapped;
+    return await_port_gate(options.agent_directory, options.network, request.key, request.spec,
+                           cancel);
   }
 
   NetworkPlugin link_plugin(const std::string& directory,

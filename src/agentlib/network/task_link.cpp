@@ -1,6 +1,7 @@
 #include "agentlib/network/task_link.hpp"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,7 +12,9 @@
 
 #include "agentlib/container/network_options.hpp"
 #include "agentlib/container/network_plugins.hpp"
+#include "agentlib/network/guard_setup.hpp"
 #include "agentlib/network/router_handle.hpp"
+#include "api/model/host_ports.hpp"
 #include "base/files/record_fields.hpp"
 #include "base/files/subprocess.hpp"
 #include "base/files/whole_file.hpp"
@@ -26,6 +29,22 @@ bool is_status_current(const NetworkStatus& status) {
   if (status.router.empty()) return true;
   const auto router = RouterHandle::find(status.router_directory);
   return router && router->name() == status.router;
+}
+
+// Returns an empty text if the task has no mapped ports that need rules.
+std::string gate_request(const TaskSpec& task, const std::vector<PortMapping>& closed) {
+  std::string text;
+  if (const auto address = address_of_task(task)) {
+    if (!task.job || is_app_with_host_ports(task.command, task.settings))
+      put_field(text, "address", std::to_string(address->address));
+    return text;
+  }
+  const NetworkSettings& network = task.settings.network;
+  for (const std::uint64_t port : mapped_ports(task.resources, network, network.ports.size())) {
+    const bool is_closed = std::ranges::count(closed, port, &PortMapping::port) > 0;
+    put_field(text, is_closed ? "private" : "open", std::to_string(port));
+  }
+  return text;
 }
 
 }  // namespace
@@ -85,6 +104,46 @@ Result<void> await_task_network(const std::string& directory, const TaskSpec& ta
     std::this_thread::sleep_for(pause);
   }
   return Error{Errc::cancelled, "the preparation was cancelled"};
+}
+
+Result<void> await_port_gate(const std::string& agent_directory, const NetworkContext& context,
+                             const TaskKey& key, const TaskSpec& task,
+                             const std::stop_token& cancel) {
+  using namespace std::chrono_literals;
+  const auto label = task.labels.find(private_ports_label);
+  if (!is_private_network(task.settings.network.mode) || (task.job && label == task.labels.end()) ||
+      !expects_guard_news(agent_directory))
+    return {};
+  std::vector<PortMapping> closed;
+  if (task.job && context.is_isolating && !address_of_task(task))
+    closed = parse_extra_ports(label->second);
+  const bool is_root = ::geteuid() == 0;
+  if (!is_root || !has_program("nft")) {
+    if (closed.empty() || (!is_root && context.host_address.starts_with("127."))) return {};
+    return Error{Errc::unsupported,
+                 "network: this agent cannot keep other machines from the task's ports; install "
+                 "nftables and iproute2 (see network.internal in `cluster agents --features`), or "
+                 "open the ports to all with `publish` or `host_port`"};
+  }
+  const std::string text = gate_request(task, closed);
+  if (text.empty()) return {};
+  const std::string directory = gate_directory(agent_directory);
+  const std::string name = gate_file(key) + gate_request_suffix;
+  const std::string path = directory + "/" + name;
+  ::mkdir(context.directory.c_str(), 0700);
+  ::mkdir(directory.c_str(), 0700);
+  if (const int error = write_file(directory, name, text, {}))
+    return Error{Errc::storage, "cannot write to " + directory + ": " + std::strerror(error)};
+  const auto deadline = std::chrono::steady_clock::now() + 30s;
+  while (::access(path.c_str(), F_OK) == 0) {
+    if (cancel.stop_requested()) return Error{Errc::cancelled, "the preparation was cancelled"};
+    if (std::chrono::steady_clock::now() >= deadline) {
+      return Error{Errc::unsupported,
+                   "network: the rules for the task's ports are missing; the agent's log says why"};
+    }
+    std::this_thread::sleep_for(10ms);
+  }
+  return {};
 }
 
 NetworkPlugin veth_plugin(const std::string& directory, const SubnetAddress& address) {

@@ -10,8 +10,10 @@
 #include <string>
 #include <string_view>
 
+#include "agentlib/container/network.hpp"
 #include "agentlib/container/plan.hpp"
 #include "api/model/agent_network.hpp"
+#include "api/model/task_key.hpp"
 #include "cluster/result.hpp"
 #include "cluster/task.hpp"
 
@@ -39,6 +41,12 @@ std::string status_entry(std::uint32_t address, const std::string& project);
 // Blocks until the machine is ready for the task's address, or fails after half a minute.
 Result<void> await_task_network(const std::string& directory, const TaskSpec&,
                                 const std::stop_token& cancel);
+
+// Blocks until other machines cannot reach the task's private ports, and until the firewall decides
+// about its other mapped ones. Fails if this agent cannot close the former. The task's file in
+// `gate_directory` has the fields "private" and "open" for ports, or its "address".
+Result<void> await_port_gate(const std::string& agent_directory, const NetworkContext&,
+                             const TaskKey&, const TaskSpec&, const std::stop_token& cancel);
 
 // Returns the plugin that makes the supervisor create a veth pair.
 NetworkPlugin veth_plugin(const std::string& directory, const SubnetAddress&);

@@ -441,6 +441,9 @@ void ProcessLauncher::end(const TaskKey& key, Run& run, TaskEnd how) {
   tell_stages(key, run);
   outputs_.end(key);
   disks_.end(key);
+  const std::string gate = gate_directory(options_.directory) + "/" + gate_file(key);
+  ::unlink((gate + gate_request_suffix).c_str());
+  ::unlink(gate.c_str());
   // With these files, every further run would exceed the limit too.
   if (how.reason == "disk_limit") removed_.remove(layer_directory(options_.directory, key));
   groups_.add(std::exchange(run.cgroup, {}));

@@ -108,7 +108,7 @@ void choose_network(TaskSettings& settings) {
   const auto& ports = settings.network.ports;
   const bool has_own = std::any_of(ports.begin(), ports.end(),
                                    [](const PortMapping& mapping) { return mapping.port != 0; });
-  // Every machine can connect to the ports of the bridge, so only a `host_port` asks for it.
+  // The task network maps no ports of the machine, so a `host_port` needs the bridge.
   const bool is_open = std::ranges::any_of(ports, &PortMapping::host_port);
   if (has_own) settings.network.mode = is_open ? NetworkMode::bridge : NetworkMode::cluster;
   if (settings.network.internal || !settings.network.segments.empty() ||

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "api/model/host_ports.hpp"
 #include "api/model/password_cost.hpp"
 #include "api/model/route_owners.hpp"
 #include "api/model/service.hpp"
@@ -246,6 +247,58 @@ std::string problem_of_exposed_port(const ServiceSettings& settings, const Stage
     if (!problem.empty()) return at_route(settings, i, std::move(problem));
   }
   return {};
+}
+
+bool is_private_port(const StageSpec& stage, std::uint16_t machine_port,
+                     const PortMapping& mapping) {
+  // The ports in definitions of Marathon and ECS are ports of the host.
+  const auto& environment = stage.command.environment;
+  if (environment.contains("MARATHON_APP_ID") || environment.contains("ECS_TASK_DEFINITION") ||
+      !stage.settings.allow_from.empty())
+    return false;
+  const auto publishes = [&](const PublishedPort& one) {
+    return one.target == mapping.port && one.protocol == mapping.protocol &&
+           (one.address.empty() || one.address == "0.0.0.0");
+  };
+  // The stage's resources contain each `host_port`.
+  return std::ranges::count(first_ports(stage.resources, UINT16_MAX), machine_port) == 0 &&
+         std::ranges::none_of(stage.settings.network.publish, publishes);
+}
+
+std::string served_ports_of(const TaskSettings& settings, const Resources& resources,
+                            const std::vector<ExposeSettings>& routes) {
+  const NetworkSettings& network = settings.network;
+  if (network.mode == NetworkMode::none || !settings.executor.empty()) return {};
+  const bool is_private = is_private_network(network.mode);
+  std::set<std::uint16_t> ports;
+  // Without a match, the index is that of the first port that only the resources have.
+  const auto add_at = [&](std::vector<PortMapping>::const_iterator mapping) {
+    const auto index = static_cast<std::uint16_t>(mapping - network.ports.begin());
+    ports.insert(port_of({.port_index = index}, network, resources));
+  };
+  for (const ExposeSettings& route : routes) {
+    add_at(std::ranges::find_if(network.ports, [&](const PortMapping& one) {
+      return one.protocol == "tcp" && (route.port.empty() || one.name == route.port);
+    }));
+  }
+  for (const PublishedPort& port : network.publish) {
+    if (port.protocol == "tcp") ports.insert(port.target);
+  }
+  for (auto one = network.ports.begin(); one != network.ports.end(); ++one) {
+    if (is_private && one->protocol == "tcp" && one->host_port != 0) add_at(one);
+  }
+  // Further declared ports may be on loopback on purpose, as for a sidecar.
+  const auto first = std::ranges::find(network.ports, "tcp", &PortMapping::protocol);
+  if (ports.empty() && first != network.ports.end() && (is_private || service_port_of(*first) != 0))
+    add_at(first);
+  for (const HealthCheck& check : settings.checks) {
+    if (check.kind != CheckKind::command) ports.erase(port_of(check, network, resources));
+  }
+  ports.erase(0);
+  std::string text;
+  for (const std::uint16_t port : ports)
+    text += (text.empty() ? "" : " ") + std::to_string(port) + "/tcp";
+  return text;
 }
 
 std::vector<ExposeSettings> ingress_routes(const ServiceSettings& settings) {

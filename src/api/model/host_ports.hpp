@@ -4,8 +4,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <vector>
 
+#include "cluster/job_spec.hpp"
+#include "cluster/service_settings.hpp"
 #include "cluster/task.hpp"
 
 namespace cluster {
@@ -37,5 +40,18 @@ inline bool is_app_with_host_ports(const Command& command, const TaskSettings& s
   return settings.confined && !settings.network.ports.empty() && !settings.network.internal &&
          settings.allow_from.empty() && command.environment.contains("MARATHON_APP_ID");
 }
+
+// A job's task with this label obeys its machine's firewall. The value lists its mapped ports that
+// only the agents' machines may use: "31000/tcp". Tasks of earlier state formats have no label.
+inline constexpr const char* private_ports_label = "cluster.private_ports";
+
+// Takes a port of the machine that is mapped to a task of the stage. Returns false if the job has
+// asked for it to be open to all, or if `allow_from` decides instead.
+bool is_private_port(const StageSpec&, std::uint16_t machine_port, const PortMapping&);
+
+// Returns the TCP ports of a service's task at which clients are certain to arrive, and that no
+// network check covers: "80/tcp 443/tcp". `resources` are those of the task.
+std::string served_ports_of(const TaskSettings&, const Resources& resources,
+                            const std::vector<ExposeSettings>& routes);
 
 }  // namespace cluster

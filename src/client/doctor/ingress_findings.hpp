@@ -1,4 +1,5 @@
-// Finds the ingresses that are down, or cannot open the port of a route.
+// Finds what keeps external clients from services: ingresses that are down or cannot open the port
+// of a route, and ports that will close.
 #pragma once
 
 #include <vector>
@@ -9,5 +10,8 @@
 namespace cluster::calls {
 
 Op<std::vector<Finding>> check_ingresses(Call);
+
+// Reports what the next version will change for the ports of services from before state format 13.
+Op<std::vector<Finding>> check_ports_of_old_services(Call);
 
 }  // namespace cluster::calls

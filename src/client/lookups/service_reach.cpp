@@ -11,6 +11,7 @@
 #include "api/wire/monitor_messages.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "base/random.hpp"
+#include "base/task/check_label.hpp"
 #include "base/task/task_needs.hpp"
 #include "client/jobs/job_finder.hpp"
 #include "client/lookups/feature_objects.hpp"
@@ -277,6 +278,12 @@ Op<Explanation> explain_reach(Call call, std::string from, std::string service) 
         "mode \"cluster\" does not depend on DSCP");
   }
   co_return verdict;
+}
+
+Op<std::string> inspect_listeners(Call call, wire::TaskRow task, std::string ports) {
+  return try_connection(
+      std::move(call),
+      {.task = std::move(task), .address = listeners_argument, .port = std::move(ports)});
 }
 
 }  // namespace cluster::calls

@@ -234,7 +234,8 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
       continue;
     }
     std::optional<SubnetAddress> address;
-    if (needs_address(spec, *agent) && !(address = addresses_.find_free(registry_, *agent))) {
+    if ((needs_address(spec, *agent) || needs_router(record, spec, *agent)) &&
+        !(address = addresses_.find_free(registry_, *agent))) {
       refused_[stage] = reasons::no_address
                             .of("agent " + agent->hostname +
                                 (agent->network.subnet != 0
@@ -283,7 +284,7 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     if (task.settings.keep_files) label_kept_files(registry_, record, task);
     task.labels.erase(task_address_label);
     if (address) give_address(task, *address, stage, index);
-    if (record.has_safe_defaults) label_check_host(task, agent->endpoint);
+    protect_ports(task, record, *agent, registry_);
     if (!excluded->empty() || parts.has_reserved()) refused_.erase(stage);
     if (const Executors executors = executors_of(record, spec)) {
       task.settings.executor = executors->at(agent->id).value();

@@ -5,17 +5,22 @@
 #include <set>
 
 #include "api/model/format.hpp"
+#include "api/model/host_ports.hpp"
 #include "api/model/importance.hpp"
 #include "api/model/job_graph.hpp"
+#include "api/model/service.hpp"
 #include "api/model/service_volumes.hpp"
 #include "api/model/stage_results.hpp"
 #include "api/model/task_class.hpp"
 #include "base/check.hpp"
 #include "base/task/check_label.hpp"
+#include "base/task/extra_ports.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_needs.hpp"
+#include "base/task/task_ports.hpp"
 #include "base/text/json_writer.hpp"
 #include "cluster/project_names.hpp"
+#include "cluster/text.hpp"
 #include "master/state/task_inputs.hpp"
 
 namespace cluster::jobs {
@@ -72,6 +77,39 @@ void add_stage_files(TaskSpec& task, const JobRecord& record, std::uint32_t numb
     files.path += "/" + std::to_string(i);
     if (tasks.size() > 1 || is_array(stage)) task.settings.files_from.push_back(std::move(files));
   }
+}
+
+void label_check_host(TaskSpec& task, const Endpoint& agent) {
+  const auto uses_network = [](const std::vector<HealthCheck>& checks) {
+    return std::ranges::any_of(
+        checks, [](const HealthCheck& check) { return check.kind != CheckKind::command; });
+  };
+  if (uses_network(task.settings.checks) ||
+      std::ranges::any_of(task.settings.containers, uses_network, &TaskContainer::checks))
+    task.labels[check_host_label] = agent.host == "localhost" ? "127.0.0.1" : agent.host;
+}
+
+void label_private_ports(TaskSpec& task, const StageSpec& stage) {
+  const NetworkSettings& network = task.settings.network;
+  if (!is_private_network(network.mode) || network.ports.empty()) return;
+  const auto machine = mapped_ports(task.resources, network, network.ports.size());
+  std::vector<PortMapping> closed;
+  for (std::size_t i = 0; i < machine.size(); ++i) {
+    const auto port = static_cast<std::uint16_t>(machine[i]);
+    if (is_private_port(stage, port, network.ports[i]))
+      closed.push_back({.port = port, .protocol = network.ports[i].protocol});
+  }
+  task.labels[private_ports_label] = extra_ports_text(closed);
+}
+
+void label_served_ports(TaskSpec& task, const JobSpec& job, const ClusterState& state) {
+  if (job.service.empty()) return;
+  const auto service = documents::services.find(state, job.service);
+  const ServiceVersion* version = service ? find_version(*service, job.version) : nullptr;
+  std::vector<ExposeSettings> routes;
+  if (version != nullptr) routes = ingress_routes(version->settings);
+  std::string ports = served_ports_of(task.settings, task.resources, routes);
+  if (!ports.empty()) task.labels[served_ports_label] = std::move(ports);
 }
 
 }  // namespace
@@ -165,14 +203,26 @@ void add_outputs(TaskSpec& task, const JobRecord& record, const std::vector<std:
   }
 }
 
-void label_check_host(TaskSpec& task, const Endpoint& agent) {
-  const auto uses_network = [](const std::vector<HealthCheck>& checks) {
-    return std::ranges::any_of(
-        checks, [](const HealthCheck& check) { return check.kind != CheckKind::command; });
-  };
-  if (uses_network(task.settings.checks) ||
-      std::ranges::any_of(task.settings.containers, uses_network, &TaskContainer::checks))
-    task.labels[check_host_label] = agent.host == "localhost" ? "127.0.0.1" : agent.host;
+bool needs_router(const JobRecord& job, const StageSpec& stage, const AgentRecord& agent) {
+  const NetworkSettings& network = stage.settings.network;
+  return job.has_safe_defaults && network.mode == NetworkMode::bridge &&
+         is_local_network(agent.network) && !is_loopback(agent.endpoint) &&
+         count_ports(stage.resources) < network.ports.size() &&
+         std::ranges::any_of(network.ports, [&](const PortMapping& one) {
+           return is_private_port(stage, one.host_port, one);
+         });
+}
+
+void protect_ports(TaskSpec& task, const JobRecord& job, const AgentRecord& agent,
+                   const ClusterState& state) {
+  if (!job.has_safe_defaults) return;
+  const StageSpec& stage = job.spec.stages[task.job->stage];
+  if (needs_router(job, stage, agent)) task.settings.network.mode = NetworkMode::cluster;
+  label_check_host(task, agent.endpoint);
+  label_private_ports(task, stage);
+  // The clients of an agent on loopback do reach a listener there.
+  if (task.settings.network.mode != NetworkMode::host || !is_loopback(agent.endpoint))
+    label_served_ports(task, job.spec, state);
 }
 
 void drop_optional_settings(TaskSpec& task, const std::vector<AgentFeature>* features) {

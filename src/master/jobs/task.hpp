@@ -22,8 +22,13 @@ std::string task_name_of(const JobSpec&, const StageSpec&);
 
 TaskSpec task_of(const JobSpec&, const JobRef&);
 
-// Makes the task's network checks connect to the address that its clients use.
-void label_check_host(TaskSpec&, const Endpoint& agent);
+// True if the stage's tasks go behind the router of this rootless agent although their mode is
+// `bridge`. Only the router can keep other machines from their ports.
+bool needs_router(const JobRecord&, const StageSpec&, const AgentRecord&);
+
+// Tells the agent which ports of the placed task it must close, and where clients arrive, so that
+// checks see what they see. Jobs of earlier state formats go without.
+void protect_ports(TaskSpec&, const JobRecord&, const AgentRecord&, const ClusterState&);
 
 // Adds what the tasks of these stages have left: results as variables, and where their files are.
 // `features` are those of the task's agent, or null.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agentlib/fence.hpp"
+#include "agentlib/health/task_policy.hpp"
 #include "api/wire/spec_codec.hpp"
 
 namespace cluster::sim {
@@ -206,12 +207,14 @@ void SimLauncher::release_files(const std::vector<TaskId>& tasks, const OnHeldFi
   });
 }
 
-void SimProber::begin(const TaskKey& task, std::uint64_t number, const HealthCheck&, Done done) {
+void SimProber::begin(const TaskKey& task, std::uint64_t number, const HealthCheck& check,
+                      Done done) {
   const std::pair probe(task, number);
   open_[probe] = std::move(done);
-  auto answer = lifeline_.guard([this, probe] {
+  auto answer = lifeline_.guard([this, probe, is_of_sockets = agentlib::is_of_listeners(check)] {
     const auto found = open_.extract(probe);
     if (!found) return;
+    if (is_of_sockets) return found.mapped()("");  // Simulated tasks have none.
     const TaskMachine::Run* run = machine_.find(probe.first);
     const bool is_healthy =
         run != nullptr && run->is_running && world_.now() - run->started_at < run->plan.healthy_for;

@@ -106,6 +106,39 @@ TEST_CASE("a check waits for its delay, and for its interval after each start",
   CHECK(checks.deadline() == Time(15s));
 }
 
+TEST_CASE("a task is not ready only while it is known to listen on loopback",
+          "[agentlib][health]") {
+  HealthChecks checks({}, Time(0s), {});
+  checks.add_of_listeners("80/tcp", Time(0s), {});
+  const auto see = [&](const std::string& problem) {
+    const Time now = checks.deadline();
+    checks.on_result(now, checks.on_time(now).begin.at(0).number, problem);
+    return checks.ready();
+  };
+
+  CHECK(see(listener_missing) == std::nullopt);
+  CHECK(see("port 80: the server listens only on 127.0.0.1") == false);
+  CHECK(see(listeners_unknown) == false);
+  CHECK(checks.healthy() == std::nullopt);
+  CHECK(see("") == true);
+  CHECK(checks.deadline() == time_never);
+}
+
+TEST_CASE("a check passes only after a later look at the listeners", "[agentlib][health]") {
+  HealthChecks checks({{.command = {"true"}}}, Time(0s), {});
+  checks.add_of_listeners("80/tcp", Time(0s), {});
+  const auto both = checks.on_time(Time(1s)).begin;
+
+  checks.on_result(Time(1s), both.at(0).number, "");
+  checks.on_result(Time(1s), both.at(1).number, listener_missing);
+  CHECK(checks.healthy() == std::nullopt);
+
+  checks.on_result(Time(1s), checks.on_time(Time(1s)).begin.at(0).number,
+                   "port 80: the server listens only on 127.0.0.1");
+  CHECK(checks.healthy() == true);
+  CHECK(checks.ready() == false);
+}
+
 TEST_CASE("failures count after the grace period, and only in a row", "[agentlib][health]") {
   HealthChecks checks({every_ten_seconds()}, Time(0s), {});
   const auto run = [&](Duration time, const std::string& problem) {

@@ -7,12 +7,23 @@
 #include "api/model/job_network.hpp"
 #include "api/rules/row_digests.hpp"
 #include "api/wire/spec_codec.hpp"
+#include "cluster/text.hpp"
 #include "master/operator/changes/audiences.hpp"
 #include "master/operator/changes/host_port_rows.hpp"
 #include "master/state/job_lookup.hpp"
 #include "master/state/projects.hpp"
 
 namespace cluster::operators {
+namespace {
+
+bool closes_bridge_ports(const JobRecord* job, const StageSpec& stage, const AgentRecord& agent) {
+  const NetworkSettings& network = stage.settings.network;
+  return (network.mode == NetworkMode::bridge || network.mode == NetworkMode::cni) &&
+         !network.ports.empty() && job != nullptr && job->has_safe_defaults &&
+         !is_loopback(agent.endpoint);
+}
+
+}  // namespace
 
 DiscoveryTable::DiscoveryTable(const ClusterState& state, InstanceTable& instances)
     : state_(state), instances_(instances) {
@@ -131,6 +142,9 @@ std::size_t DiscoveryTable::list_agent(const AgentId& id, const InstanceSources&
       add_client_projects(stage->settings, record->network, projects);
       if (task->details->address != 0 && !has_host_ports(*stage, *record))
         addressed.push_back(task);
+      // The agent needs the list of the machines that may connect.
+      if (!has_peers_ && closes_bridge_ports(state_.find(task->job->job), *stage, *record))
+        begin_peers();
     } else if (const auto spec = wire::decode_task_spec(task->own_spec().view())) {
       add_client_projects(spec->settings, record->network, projects);
     }

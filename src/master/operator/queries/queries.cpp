@@ -80,6 +80,7 @@ wire::JobRows abridged_jobs(const std::vector<const JobRecord*>& jobs) {
     row.ended_at = record.ended_at;
     row.revision = record.revision;
     row.is_held = record.is_held;
+    row.has_safe_defaults = record.has_safe_defaults;
     row.stages = record.stages;
     row.waits_for = record.waits_for;
     row.attempt_base = record.attempt_base;

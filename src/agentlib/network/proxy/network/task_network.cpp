@@ -131,6 +131,7 @@ TaskNetwork::TaskNetwork(TaskNetworkSetup setup, const Logger& logger)
 
 TaskNetwork::~TaskNetwork() {
   thread_ = {};
+  gate_.update(view_, setup_.agent);  // The table goes with the last task.
   store();
 }
 
@@ -139,6 +140,7 @@ void TaskNetwork::apply(const wire::InstanceRows& rows) {
   const std::lock_guard lock(mutex_);
   view_.update(rows.network, rows.is_change);
   is_stored_ = is_inherited_ = false;
+  warn(gate_.update(view_, setup_.agent));
   configure();
 }
 
@@ -148,6 +150,7 @@ void TaskNetwork::watch(const std::stop_token& stop) {
   std::unique_lock lock(mutex_);
   for (std::uint64_t round = 0; !stop.stop_requested(); ++round) {
     const bool is_thorough = round % checks_per_thorough_one == 0;
+    warn(gate_.update(view_, setup_.agent));
     repair(is_thorough);
     store();
     const std::uint32_t version = is_thorough ? packet_rules_version() : 0;
@@ -178,9 +181,14 @@ void TaskNetwork::repair(bool is_thorough) {
 bool TaskNetwork::repair_other_rules() {
   const std::string& agent = setup_.agent_directory;
   std::string problem;
-  // The guard comes first, because the mappings open ports.
+  // The guard and the gate come first, because the mappings open ports.
   if (agentlib::has_guard_rules(agent) && !has_inet_table(agentlib::guard_table(agent))) {
     problem = agentlib::update_guard(agent, {}, true);
+  }
+  {
+    const std::lock_guard lock(mutex_);
+    if (gate_.has_rules() && !has_network_rules(gate_.table())) gate_.forget();
+    problem += gate_.update(view_, setup_.agent);
   }
   const agentlib::CniRepair cni = agentlib::repair_cni_rules(agent);
   if (cni.repaired > 0 && cni.problem.empty()) {

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "agentlib/network/proxy/network/filter_rules.hpp"
+#include "agentlib/network/proxy/network/forward_policy.hpp"
 #include "agentlib/network/proxy/network/link_plan.hpp"
 #include "agentlib/network/proxy/network/network_prober.hpp"
 #include "agentlib/network/proxy/network/network_view.hpp"
@@ -61,6 +62,7 @@ class TaskNetwork {
   std::mutex mutex_;  // Guards the rest, and the kernel's state.
   NetworkView view_;
   bool is_stored_ = true;
+  PortGate gate_{setup_.agent_directory, setup_.respects_firewall};
   FilterRules filter_;
   HostRoutes host_routes_;  // The filter has these.
   // True while the kernel has the table of the previous agent, which may be newer than `view_`.
