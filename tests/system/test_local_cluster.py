@@ -51,6 +51,56 @@ class LocalClusterTest(unittest.TestCase):
         self.assertFalse(os.path.exists(cluster.directory))
         self.assertIn("nothing to stop", cluster("down", check=True).stdout)
 
+    def test_a_kept_cluster_starts_without_an_agent_that_is_gone(self) -> None:
+        cluster = self.start("--masters", "1", "--agents", "2", "--keep")
+        cluster("agents", "drain", "--wait", "30s", "agent-1", check=True)
+        cluster("agents", "gone", "agent-1", check=True)
+        cluster("down", check=True)
+
+        self.assertIn("agent-1 was declared gone", cluster.up().stdout)
+        cluster("run", "--", "true", check=True)
+
+    def test_up_names_the_agents_that_have_not_registered(self) -> None:
+        cluster = self.start("--masters", "1", "--agents", "2")
+        pid = cluster.daemons()["agent-2"]["pid"]
+        os.kill(pid, signal.SIGSTOP)
+        self.addCleanup(os.kill, pid, signal.SIGCONT)
+        cluster.kill("master-1")
+
+        # The first call may end before a master leads, or before agent-1 is back.
+        def only_the_paused_one_is_named() -> bool:
+            if "cluster: agent-2 has not registered after" in cluster("up", "--timeout", "8s").stderr:
+                return True
+            cluster.kill("agent-1")
+            return False
+
+        until(only_the_paused_one_is_named, 60, "up names agent-2")
+
+    def test_up_restarts_the_daemons_of_an_earlier_release_and_their_tasks_continue(self) -> None:
+        cluster = self.start("--masters", "1", "--agents", "1", "--keep")
+        job = cluster.submit('kind = "service"\ncommand = ["sleep", "1000"]\n')
+        before = [task["id"] for task in until(lambda: cluster.running(job), 30, "the service runs")]
+        cluster.kill("master-1")
+        cluster.kill("agent-1")
+        # It differs from the program only in its version.
+        earlier = shutil.copy(PROGRAM, cluster.base + "/cluster")
+        os.symlink(os.path.dirname(PROGRAM) + "/cluster-supervisor", cluster.base + "/cluster-supervisor")
+        version = program("--version", check=True).stdout.split()[1]
+        with open(earlier, "r+b") as file:
+            patched = file.read().replace(version.encode() + b"\0", b"0" + version[1:].encode() + b"\0")
+            file.seek(0)
+            file.write(patched)
+        cluster.port_claims.close()
+        subprocess.run([earlier, "up", "--dir", cluster.directory], check=True, capture_output=True)
+
+        def versions() -> set[str]:
+            return {row["version"] for kind in ("masters", "agents") for row in cluster.json(kind)}
+
+        self.assertEqual(versions(), {"0" + version[1:]})
+        cluster.up()
+        self.assertEqual(versions(), {version})
+        until(lambda: [task["id"] for task in cluster.running(job)] == before, 30, "the same task runs")
+
     def test_keep_takes_effect_while_the_cluster_runs(self) -> None:
         cluster = self.start("--masters", "1", "--agents", "0")
         cluster("up", "--keep", check=True)

@@ -1,10 +1,12 @@
 #include "cluster_starter.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <csignal>
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
@@ -13,6 +15,7 @@
 
 #include "cluster/node_setup.hpp"
 #include "machine_notes.hpp"
+#include "program_version.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -23,6 +26,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr Duration poll_pause = std::chrono::milliseconds(50);
 constexpr Duration answer_max = std::chrono::seconds(1);
+constexpr Duration restart_stop_max = std::chrono::seconds(15);
 constexpr int transfers_max = 3;
 constexpr int looks_without_address_max = 100;
 
@@ -62,6 +66,14 @@ bool is_there(const std::vector<AgentInfo>& rows, const LocalDaemon& agent) {
   });
 }
 
+// A version is "1.2.0+COMMIT". Builds of one release have no order, so each replaces the other.
+bool is_outdated(const std::string& version) {
+  const std::string own = program_version();
+  const auto release = [](const std::string& text) { return text.substr(0, text.find('+')); };
+  return !version.empty() && version != own &&
+         ::strverscmp(release(version).c_str(), release(own).c_str()) <= 0;
+}
+
 // Frameworks connect to this address. A new cluster's state can hold it after a moment.
 bool has_address(const AgentInfo& row) {
   return !row.is_connected || row.attributes.contains("hostname");
@@ -92,10 +104,7 @@ std::string ClusterStarter::elapsed() const {
 
 Result<void> ClusterStarter::bring_up(const LeaderNews& news) {
   if (auto started = start(); !started) return started;
-  const Duration timeout = std::chrono::duration_cast<Duration>(until_ - started_at_);
-  const auto opened = CliClient::open(
-      {.masters = cluster_.master_endpoints(), .security = cluster_.owner_security()},
-      std::min<Duration>(timeout, std::chrono::seconds(3)));
+  const auto opened = open_client();
   if (!opened) return opened.error();
   CliClient& client = **opened;
   if (auto led = wait_for_leader(client); !led) return led;
@@ -103,6 +112,57 @@ Result<void> ClusterStarter::bring_up(const LeaderNews& news) {
   if (auto joined = wait_for_agents(client); !joined) return joined;
   // Only now do the records of the copied agents have their new addresses.
   return news.is_copied ? give_up_other_agents(client) : Result<void>();
+}
+
+std::vector<LocalDaemon*> ClusterStarter::outdated_daemons() const {
+  const auto client = open_client();
+  if (!client) return {};
+  std::vector<Endpoint> endpoints;
+  if (const auto masters = ask_masters(**client)) {
+    for (const MasterInfo& master : *masters) {
+      if (is_outdated(master.version)) endpoints.push_back(master.endpoint);
+    }
+  }
+  if (const auto agents = (*client)->agents().get()) {
+    for (const AgentInfo& agent : *agents) {
+      if (agent.is_connected && is_outdated(agent.version)) endpoints.push_back(agent.endpoint);
+    }
+  }
+  std::vector<LocalDaemon*> outdated;
+  for (auto* daemons : {&cluster_.masters, &cluster_.agents}) {
+    for (LocalDaemon& daemon : *daemons) {
+      if (std::ranges::count(endpoints, daemon.endpoint) > 0) outdated.push_back(&daemon);
+    }
+  }
+  return outdated;
+}
+
+Result<void> ClusterStarter::restart(LocalDaemon& daemon) {
+  send_signal(daemon.process, SIGTERM);
+  end_all({daemon.process}, restart_stop_max);
+  daemon.process = {};
+  if (auto up = bring_up({}); !up) return up;
+  const auto client = open_client();
+  if (!client) return client.error();
+  // The next restart must leave a quorum.
+  for (;;) {
+    const auto masters = ask_masters(**client);
+    const auto follows = [](const MasterInfo& one) { return one.is_up && one.leader; };
+    if (masters && std::ranges::all_of(*masters, follows)) return {};
+    if (auto waited = pause("not every master follows the leader"); !waited) return waited;
+  }
+}
+
+Result<std::unique_ptr<CliClient>> ClusterStarter::open_client() const {
+  const Duration timeout = std::chrono::duration_cast<Duration>(until_ - started_at_);
+  return CliClient::open(
+      {.masters = cluster_.master_endpoints(), .security = cluster_.owner_security()},
+      std::min<Duration>(timeout, std::chrono::seconds(3)));
+}
+
+Result<std::vector<MasterInfo>> ClusterStarter::ask_masters(CliClient& client) const {
+  return client.masters({.response_timeout = answer_max, .endpoints = cluster_.master_endpoints()})
+      .get();
 }
 
 Result<void> ClusterStarter::start() {
@@ -120,6 +180,7 @@ Result<void> ClusterStarter::start() {
       const std::string log = cluster_.log_file_of(daemon);
       const std::uintmax_t size = fs::file_size(log, failure);
       started_.push_back({.daemon = &daemon, .log_begins = failure ? 0 : size});
+      started_.back().is_new = !fs::exists(cluster_.directory_of(daemon) + "/checkpoint", failure);
       auto process = spawn_detached(cluster_.arguments_of(daemon), cluster_.directory, log);
       if (!process) return std::move(process).error();
       daemon.process = *process;
@@ -133,9 +194,7 @@ Result<void> ClusterStarter::start() {
 Result<void> ClusterStarter::wait_for_leader(CliClient& client) {
   say("waiting for a leader");
   while (true) {
-    const auto masters =
-        client.masters({.response_timeout = answer_max, .endpoints = cluster_.master_endpoints()})
-            .get();
+    const auto masters = ask_masters(client);
     if (!masters) return masters.error();
     const auto leader = std::ranges::find_if(*masters, &MasterInfo::is_leader);
     if (leader != masters->end() && wants_first_to_lead(leader->id)) {
@@ -209,6 +268,19 @@ Result<void> ClusterStarter::ask_until_done(const std::function<Result<void>()>&
   }
 }
 
+// The masters refuse an agent that was declared gone. With a new directory, it is another agent.
+bool ClusterStarter::is_gone(const std::vector<AgentInfo>& rows, const LocalDaemon& agent) const {
+  const auto started = std::ranges::find(started_, &agent, &Started::daemon);
+  if (started != started_.end() && started->is_new) return false;
+  bool is_known = false;
+  for (const AgentInfo& row : rows) {
+    if (row.endpoint != agent.endpoint && row.hostname != agent.name) continue;
+    if (row.state != AgentPresence::gone) return false;
+    is_known = true;
+  }
+  return is_known;
+}
+
 Result<void> ClusterStarter::wait_for_agents(CliClient& client) {
   if (cluster_.agents.empty()) return {};
   say("waiting for " + count_of(cluster_.agents.size(), "agent"));
@@ -216,22 +288,33 @@ Result<void> ClusterStarter::wait_for_agents(CliClient& client) {
   int looks_without_address = 0;
   while (true) {
     auto rows = client.agents().get();
-    std::size_t there = 0;
-    for (const auto& agent : cluster_.agents) there += rows && is_there(*rows, agent) ? 1 : 0;
+    std::vector<std::string> missing;
+    std::vector<std::string> gone;
+    for (const LocalDaemon& agent : cluster_.agents) {
+      if (rows && is_there(*rows, agent)) continue;
+      (rows && is_gone(*rows, agent) ? gone : missing).push_back(agent.name);
+    }
+    const std::size_t there = cluster_.agents.size() - missing.size() - gone.size();
     if (there != said) {
       say(fmt::format("  {} of {} registered ({})", there, cluster_.agents.size(), elapsed()));
     }
     said = there;
-    if (there == cluster_.agents.size()) {
+    if (missing.empty()) {
       const bool is_usable = std::ranges::all_of(*rows, has_address);
       // Masters of an earlier version do not store addresses.
       if (is_usable || ++looks_without_address > looks_without_address_max) {
+        for (const std::string& name : gone)
+          say("note: " + name + " was declared gone, so it gets no tasks");
         for (const std::string& note : machine_notes(*rows, cluster_.directory))
           say("note: " + note);
         return {};
       }
     }
-    if (auto waited = pause("not every agent has registered"); !waited) return waited;
+    auto waited =
+        pause(missing.empty() ? "the agents have no addresses"
+                              : fmt::format("{} {} not registered", fmt::join(missing, ", "),
+                                            missing.size() == 1 ? "has" : "have"));
+    if (!waited) return waited;
   }
 }
 

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -29,14 +30,22 @@ class ClusterStarter {
   // reason, if it gave one.
   Result<void> bring_up(const LeaderNews&);
 
+  // Returns the daemons that run an earlier version than this program, the masters first.
+  std::vector<LocalDaemon*> outdated_daemons() const;
+  // Starts a running daemon again with this program, and waits as above. Its tasks continue.
+  Result<void> restart(LocalDaemon&);
+
   std::string elapsed() const;
 
  private:
   struct Started {
     const LocalDaemon* daemon = nullptr;
     std::uintmax_t log_begins = 0;  // Older content of the log file comes from earlier processes.
+    bool is_new = false;            // An agent has found no checkpoint in its directory.
   };
 
+  Result<std::unique_ptr<CliClient>> open_client() const;
+  Result<std::vector<MasterInfo>> ask_masters(CliClient&) const;
   Result<void> start();
   Result<void> wait_for_leader(CliClient&);
   NodeId first_master() const;
@@ -44,6 +53,7 @@ class ClusterStarter {
   Result<void> tell_leader(CliClient&, const LeaderNews&);
   Result<void> ask_until_done(const std::function<Result<void>()>& ask, const std::string& what);
   Result<void> give_up_other_agents(CliClient&);
+  bool is_gone(const std::vector<AgentInfo>&, const LocalDaemon& agent) const;
   Result<void> wait_for_agents(CliClient&);
   Result<void> pause(const std::string& what_is_missing);
   Error describe_end(const Started&) const;

@@ -262,6 +262,14 @@ std::size_t say_what_starts(const LocalCluster& cluster, bool is_new) {
   return all - missing.size();
 }
 
+Result<void> upgrade_daemons(LocalCluster& cluster, Duration timeout) {
+  for (LocalDaemon* daemon : ClusterStarter(cluster, timeout).outdated_daemons()) {
+    say(daemon->name + " runs an earlier version: restarting it; tasks keep running");
+    if (auto done = ClusterStarter(cluster, timeout).restart(*daemon); !done) return done;
+  }
+  return {};
+}
+
 void say_how_to_use(const LocalCluster& cluster) {
   const std::string context = default_context();
   const bool is_default = context == Contexts::local && cluster.directory == chosen_directory("");
@@ -311,6 +319,7 @@ int cmd_up(const UpOptions& options) {
   if (alive == cluster.masters.size() + cluster.agents.size()) {
     const auto saved = cluster.keep == was_kept ? Result<void>() : save_local_cluster(cluster);
     if (!saved) return fail(saved.error());
+    if (auto done = upgrade_daemons(cluster, options.timeout); !done) return fail(done.error());
     return start_dependent_services(cluster) ? 0 : 1;
   }
 
@@ -335,6 +344,11 @@ int cmd_up(const UpOptions& options) {
     masters += (masters.empty() ? "" : ",") + to_string(endpoint);
   }
   say(fmt::format("the cluster is up ({}): masters {}", starter.elapsed(), masters));
+  // Whoever stops one daemon at a time decides when the others follow.
+  if (alive > 0) {
+    for (const LocalDaemon* daemon : starter.outdated_daemons())
+      complain(daemon->name + " still runs an earlier version; repeat `cluster up` to upgrade it");
+  }
   const bool is_complete = start_dependent_services(cluster);
   say_how_to_use(cluster);
   return is_complete ? 0 : 1;
@@ -397,7 +411,8 @@ void add_up(CliCommand program) {
       "  cluster down                     # stops it; deletes volumes only if you agree\n"
       "  cluster up --masters 1 --agents 2 --dir /tmp/c --keep\n\n"
       "With the directory of a kept cluster, `up` continues that cluster. If some processes of a\n"
-      "running cluster have died, `up` restarts them. Their logs are in DIR/log, certificates in\n"
+      "running cluster have died, `up` restarts them. If all run, it restarts those of an earlier\n"
+      "version, one at a time; tasks keep running. Their logs are in DIR/log, certificates in\n"
       "DIR/certs. Commands find the cluster through --dir, or else in the default "
       "directory;\n"
       "to connect with --master, add --certs DIR/certs/client-local.");
