@@ -93,6 +93,18 @@ class UpgradeTest(unittest.TestCase):
     def test_so_are_masters_of_the_first_release(self):
         self.upgrade_from(FIRST)
 
+    def test_doctor_names_the_masters_of_an_earlier_release(self) -> None:
+        masters = Masters()
+        self.addCleanup(masters.remove)
+        for member in MEMBERS:
+            masters.start(member, PREVIOUS if member == 2 else PROGRAM)
+
+        def findings() -> str:
+            done = program("doctor", "--insecure", "--master", ",".join(masters.endpoints))
+            return done.stdout if done.returncode != 0 else ""
+
+        until(lambda: "still runs as member 2 " in findings(), 60, "doctor reports the earlier master")
+
     def upgrade_from(self, old):
         masters = Masters()
         self.addCleanup(masters.remove)

@@ -62,6 +62,7 @@ struct SeenMember {
   std::optional<Duration> clock_offset{};  // Its clock is this far ahead of this program's.
   std::string moved_to{};                  // It runs here instead of at `endpoint`.
   std::string agent{};                     // The agent on its machine, if that is known.
+  bool is_outdated = false;                // It reads fewer formats than this program.
 };
 
 struct SeenAgentProblem {

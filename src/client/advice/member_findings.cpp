@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "api/model/feature_set.hpp"
+#include "base/task/task_needs.hpp"
 #include "client/advice/lost_machines.hpp"
 #include "client/advice/remedies.hpp"
 #include "cluster/text.hpp"
@@ -266,7 +267,37 @@ void look_at_running_member(const Evidence& seen, const SeenMember& member,
        advised({}, "If the key is lost, set the secrets again: `cluster secrets` lists them")}));
 }
 
+// An agent lists every feature that its release knows, also those that it lacks.
+bool is_outdated_agent(const wire::AgentRow& row) {
+  const auto is_known = [&](const std::string& need) {
+    return std::ranges::count(row.features, need, &AgentFeature::name) > 0;
+  };
+  return row.connected && !row.version.empty() && !std::ranges::all_of(all_needs(), is_known);
+}
+
 void look_at_versions(const Evidence& seen, std::vector<Finding>& findings) {
+  std::vector<std::string> outdated;
+  for (const SeenMember& member : seen.members) {
+    if (member.is_outdated) outdated.push_back(member_text(member));
+  }
+  for (const wire::AgentRow& row : seen.agent_list.rows) {
+    if (is_outdated_agent(row)) outdated.push_back("agent " + row.record.id.value());
+  }
+  if (!outdated.empty()) {
+    constexpr std::size_t named_max = 10;
+    if (const std::size_t all = outdated.size(); all > named_max) {
+      outdated.resize(named_max);
+      outdated.push_back(fmt::format("and {} more", all - named_max));
+    }
+    findings.push_back(finding_with(
+        seen, FindingSeverity::soon,
+        fmt::format("An earlier release, which lacks the protections of this one and may admit "
+                    "every local account, still runs as {}.",
+                    fmt::join(outdated, ", ")),
+        {advised({}, "Restart them with this program, one at a time and the masters first",
+                 "Tasks keep running. For a local cluster, `cluster up` does this.")}));
+    return;
+  }
   std::set<std::string> versions;
   for (const SeenMember& member : seen.members) {
     if (!member.version.empty()) versions.insert(member.version);

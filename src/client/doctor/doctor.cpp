@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "api/model/pool.hpp"
 #include "api/wire/access_messages.hpp"
 #include "api/wire/migration_messages.hpp"
@@ -125,6 +126,12 @@ void add_master_report(const MasterReport& report, const MasterInfo& source, See
   if (peer != source.members.end()) one.moved_to = peer->seen_at;
 }
 
+// The text of a version cannot tell this, because a program that embeds a node reports its own.
+bool reads_fewer_formats(const Metrics& metrics) {
+  const auto newest = std::ranges::find(metrics, "cluster_registry_format_newest", &Metric::name);
+  return newest != metrics.end() && newest->value < registry::format_newest();
+}
+
 // Collects what the members report about themselves and each other.
 Op<void> examine_masters(Call call, Evidence* seen) {
   const auto reports = co_await ask_all_members(call, report_timeout);
@@ -156,6 +163,11 @@ Op<void> examine_masters(Call call, Evidence* seen) {
         *reports, member.endpoint, [](const MasterReport& each) { return each.info.endpoint; });
     if (report == reports->end()) continue;
     add_master_report(*report, source->info, one, *seen);
+    if (one.is_up) {
+      const auto metrics = co_await call.ask_at<wire::MetricsAnswer>(
+          report->address, wire::GetMetrics(), report_timeout);
+      one.is_outdated = metrics && reads_fewer_formats(metrics->metrics);
+    }
     if (!one.is_up || !seen->leader || !one.failure.empty()) continue;
     auto compared = co_await compare_with_leader(call, source->info, *report, &one);
     if (!compared) co_return compared;

@@ -1,5 +1,8 @@
 #include "client/advice/diagnosis.hpp"
 
+#include <algorithm>
+
+#include "base/task/task_needs.hpp"
 #include "cluster/client/listings.hpp"
 #include "tests/catch.hpp"
 
@@ -20,6 +23,26 @@ TEST_CASE("a healthy cluster is told so", "[client][doctor]") {
                 .leader = NodeId(1)};
   CHECK(diagnose(seen).empty());
   CHECK(findings_text(std::vector<Finding>()) == "Nothing is wrong.\n");
+}
+
+TEST_CASE("an agent of an earlier release is a problem", "[client][doctor]") {
+  Evidence seen{.members = {seen_member(1, true)}, .leader = NodeId(1)};
+  wire::AgentRow& agent = seen.agent_list.rows.emplace_back();
+  agent.record.id = AgentId("a1");
+  agent.connected = true;
+  agent.version = "1";
+  for (const std::string& need : all_needs()) agent.features.push_back({.name = need});
+  const auto is_reported = [&] {
+    return std::ranges::any_of(diagnose(seen), [](const Finding& one) {
+      return one.severity != FindingSeverity::advice &&
+             one.what.find("still runs as agent a1") != std::string::npos;
+    });
+  };
+  CHECK_FALSE(is_reported());
+
+  std::erase_if(agent.features, [](const auto& one) { return one.name == "volumes.must_exist"; });
+
+  CHECK(is_reported());
 }
 
 TEST_CASE("a master that answers may still be cut off or behind", "[client][doctor]") {
