@@ -114,6 +114,45 @@ target = 10
         Load.requests = 25
         self.until_instances("web", 3)
 
+    def test_a_stopped_project_is_not_started_by_its_scaling_rules(self) -> None:
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Load)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        self.addCleanup(setattr, Load, "requests", 0)
+        self.cluster("projects", "create", "shop", check=True)
+
+        def deploy(name: str, *options: str) -> None:
+            self.cluster("deploy", *options, "-", check=True, input=SERVICE.replace("NAME", name).replace("MIN", "0")
+                         .replace("PROGRAM", 'command = ["sleep", "inf"]') + f'''
+[[scaling.rules]]
+metric = "service"
+url = "http://127.0.0.1:{server.server_address[1]}/metrics"
+query = "waiting"
+target = 10
+''')
+
+        def check_stop() -> None:
+            """The service outside of the project shows that the rules have had several turns."""
+            self.cluster("projects", "stop", "shop", check=True)
+            for requests, count in ((35, 4), (15, 2)):
+                Load.requests = requests
+                self.until_instances("witness", count)
+            self.assertEqual(self.instances("shop~lazy"), 0)
+
+        Load.requests = 0
+        deploy("witness")
+        self.addCleanup(self.cluster, "kill", "witness")
+        deploy("lazy", "--project", "shop")
+        self.addCleanup(self.cluster, "kill", "shop~lazy")
+        self.until_instances("shop~lazy", 0)
+        check_stop()
+        self.cluster("projects", "start", "shop", check=True)
+        self.until_instances("shop~lazy", 2)
+        check_stop()
+        deploy("lazy", "--project", "shop")
+        self.until_instances("shop~lazy", 2)
+
     def test_rules_are_tested_on_recorded_metrics(self) -> None:
         job = f"{self.cluster.base}/tested.toml"
         with open(job, "w", encoding="utf-8") as file:

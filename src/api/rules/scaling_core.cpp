@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdio>
+#include <ranges>
 #include <utility>
 
 #include "api/model/clocks.hpp"
 #include "api/model/cron.hpp"
 #include "api/model/service.hpp"
 #include "api/rules/scaling_decisions.hpp"
+#include "base/reasons/sentences.hpp"
 #include "base/task/spec_rules.hpp"
 #include "cluster/text.hpp"
 
@@ -225,6 +227,23 @@ std::uint32_t ScalingCore::highest_since(Time since) const {
     if (wish.at > since) highest = std::max(highest, wish.instances);
   }
   return highest;
+}
+
+std::optional<StoppedService> stop_of_service(const ServiceRecord& service) {
+  if (service.instances != 0) return std::nullopt;
+  for (const ScalingDecision& decision : service.decisions | std::views::reverse) {
+    const ScalingCause cause = reasons::cause_of_scaling(decision);
+    // A failed deployment returns to the stop that it has interrupted.
+    if (cause == ScalingCause::rollback || decision.to != 0) continue;
+    if (cause != ScalingCause::other) return StoppedService{cause, std::max(decision.from, 1U)};
+    if (decision.from != 0) break;
+  }
+  return std::nullopt;
+}
+
+std::uint32_t instances_to_deploy(const ServiceRecord& service, const ScalingSettings& scaling) {
+  const std::uint32_t wanted = stop_of_service(service) ? 1 : service.instances;
+  return std::min(std::max(wanted, scaling.instances_min), scaling.instances_max);
 }
 
 bool note(ServiceRecord& service, const std::string& doubt, WallTime at) {

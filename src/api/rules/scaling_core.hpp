@@ -81,4 +81,14 @@ class ScalingCore {
 // already.
 bool note(ServiceRecord&, const std::string& doubt, WallTime at);
 
+struct StoppedService {
+  ScalingCause cause = ScalingCause::project_stop;
+  std::uint32_t instances = 0;  // It starts again with so many.
+};
+// Returns none unless a stop of its project, a shutdown or an update is the reason why the service
+// has no instances. Its scaling rules rest meanwhile.
+std::optional<StoppedService> stop_of_service(const ServiceRecord&);
+// Returns the number of instances with which a deployment of these scaling rules begins.
+std::uint32_t instances_to_deploy(const ServiceRecord&, const ScalingSettings&);
+
 }  // namespace cluster::services

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "client/applications/application_run.hpp"
 #include "client/applications/service_states.hpp"
 #include "client/applications/transition_run.hpp"
@@ -46,9 +47,24 @@ class ProjectStop {
     }
     if (settings.every_agent)
       project_.failures.emplace(name, "it has every_agent, so only its removal stops it");
-    if (!settings.scaling.rules.empty() && settings.scaling.instances_min == 0)
-      project_.result.warnings.push_back(name + " may start again, because its scaling.min is 0");
+    if (scales_from_zero(row) &&
+        !await_format(project_.call, registry::format_of_safe_defaults).get())
+      project_.failures.emplace(name,
+                                "its scaling.min is 0, so masters of an earlier release may "
+                                "start it again; upgrade them");
     return !settings.every_agent;
+  }
+
+  static bool scales_from_zero(const wire::ServiceRow& row) {
+    const ScalingSettings scaling = intended_settings(row).scaling;
+    return !scaling.rules.empty() && scaling.instances_min == 0;
+  }
+
+  // Scaling rules rest only after a stop, even if the service has no instances.
+  bool is_stopped(const wire::ServiceRow& row) const {
+    return row.record.instances == 0 &&
+           (project_.is_interruption() || !scales_from_zero(row) || stop_of_service(row.record) ||
+            project_.failures.contains(plain_service_name(row)));
   }
 
   // A schedule that was paused before gets no note, so it stays paused after a start.
@@ -74,7 +90,7 @@ class ProjectStop {
       const std::string name = plain_service_name(row);
       // A simultaneous deployment has replaced the outdated version.
       if (project_.is_interruption() && is_deploying(row.record)) project_.open.erase(name);
-      if (project_.open.contains(name) && row.record.instances == 0) {
+      if (project_.open.contains(name) && is_stopped(row)) {
         const auto tasks = project_.client.tasks({.job = name, .open_only = true}).get();
         if (!tasks) return tasks.error();
         const auto is_late =
@@ -95,7 +111,7 @@ class ProjectStop {
     if (!needed->empty()) note_silent_agents();
     for (const wire::ServiceRow& row : remaining) {
       const std::string name = plain_service_name(row);
-      if (row.record.instances == 0 || (needed->contains(name) && !may_lose_files(name))) continue;
+      if (is_stopped(row) || (needed->contains(name) && !may_lose_files(name))) continue;
       const auto scaled = start(project_.client, change_service,
                                 service_stop_request(row.record, project_.cause), {})
                               .get();

@@ -1,7 +1,6 @@
 #include "client/applications/service_states.hpp"
 
 #include <algorithm>
-#include <ranges>
 
 #include "base/reasons/sentences.hpp"
 
@@ -43,18 +42,6 @@ wire::ChangeServiceRequest service_stop_request(const ServiceRecord& service, Sc
           .number = 0,
           .reason = std::string(reasons::ending_for(cause)),
           .cause = cause};
-}
-
-std::optional<StoppedService> stop_of_service(const ServiceRecord& service) {
-  if (service.instances != 0) return std::nullopt;
-  for (const ScalingDecision& decision : service.decisions | std::views::reverse) {
-    const ScalingCause cause = reasons::cause_of_scaling(decision);
-    // A failed deployment returns to the stop that it has interrupted.
-    if (decision.from == 0 || cause == ScalingCause::rollback || decision.to != 0) continue;
-    if (cause != ScalingCause::other) return StoppedService{cause, decision.from};
-    break;
-  }
-  return std::nullopt;
 }
 
 }  // namespace cluster::calls

@@ -8,6 +8,7 @@
 #include "api/model/restart_policy.hpp"
 #include "api/model/service_volumes.hpp"
 #include "api/rules/placement_rules.hpp"
+#include "api/rules/scaling_core.hpp"
 #include "api/rules/volume_growth.hpp"
 #include "base/reasons/reasons.hpp"
 #include "base/task/spec_rules.hpp"
@@ -444,8 +445,9 @@ Result<ChangedService> deploy(const ClusterState& state, const ServiceRecord* kn
   std::uint32_t instances = job.stages.front().instances;
   if (const ScalingSettings& scaling = request.settings.scaling; !scaling.rules.empty()) {
     // The rules decide, so the file only says with how many instances the service begins.
-    instances = std::clamp(known == nullptr ? instances : service.instances, scaling.instances_min,
-                           scaling.instances_max);
+    instances = known == nullptr
+                    ? std::clamp(instances, scaling.instances_min, scaling.instances_max)
+                    : instances_to_deploy(service, scaling);
   }
   if (known == nullptr) service.instances = instances;
   std::string danger = problem_of_volumes(state, service, job.stages.front().settings);
@@ -504,7 +506,12 @@ Result<ChangedService> change(const ClusterState& state, const ServiceRecord& kn
         problem = problem_of_majority(state, service, request.number);
       }
       if (!problem.empty()) return wrong(std::move(problem));
-      scale(service, request.number, why, origin.at, storable_cause(state, request.cause));
+      const ScalingCause cause = storable_cause(state, request.cause);
+      // Rules that have scaled the service to 0 must rest too.
+      if (request.cause == ScalingCause::project_stop && service.instances == 0 &&
+          request.number == 0 && !stop_of_service(service))
+        add_decision(service, {.at = origin.at, .why = why, .cause = cause});
+      scale(service, request.number, why, origin.at, cause);
       break;
     }
     case Action::rollback: done = roll_back(state, service, request.number, origin); break;

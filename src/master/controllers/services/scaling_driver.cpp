@@ -22,7 +22,7 @@ constexpr int stores_max = 10;
 const ScalingSettings* scaling_of(const TypedDocument<ServiceRecord>& stored) {
   if (stored.understood() == nullptr) return nullptr;
   const ServiceRecord& service = *stored;
-  if (service.is_stopping || service.current == 0) return nullptr;
+  if (service.is_stopping || service.current == 0 || stop_of_service(service)) return nullptr;
   const bool is_going_on =
       is_deploying(service) && service.deployment->state != DeploymentState::rolling_back;
   const ServiceVersion* version =

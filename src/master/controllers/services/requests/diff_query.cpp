@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/jobfile/spec_diff.hpp"
+#include "api/rules/scaling_core.hpp"
 #include "api/rules/scheduled_job.hpp"
 #include "base/reasons/reasons.hpp"
 #include "master/operator/request.hpp"
@@ -110,8 +111,7 @@ std::vector<SpecChange> planned_changes(const ClusterView& view, const wire::Dep
   if (auto job = services::with_image_mounts(request, {}, &stored->job.stages.front().settings))
     next.job = *std::move(job);
   if (const ScalingSettings& scaling = request.settings.scaling; !scaling.rules.empty()) {
-    next.job.stages.front().instances =
-        std::min(std::max(service->instances, scaling.instances_min), scaling.instances_max);
+    next.job.stages.front().instances = services::instances_to_deploy(*service, scaling);
   }
   return jobfile::diff_specs(&*stored, next);
 }
