@@ -4,6 +4,7 @@ import json
 import os
 import shutil
 import signal
+import struct
 import subprocess
 import tarfile
 import time
@@ -169,6 +170,42 @@ class BackupTest(ClusterTest):
         self.assertEqual({file.read_bytes() for file in files}, {saved})
         until(lambda: len(set(self.running()) - set(self.tasks)) == 2, 30, "both instances run again")
         self.assertEqual({row["generation"] for row in self.cluster.json("volumes") if row["service"] == "paired"}, {2})
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root sets capabilities")
+    def test_every_kind_of_copy_keeps_extended_attributes(self) -> None:
+        self.deploy("able")
+        # user::rwx, user:77:r, group::r, mask::r, other::r
+        acl = struct.pack("<I" + "Ii" * 5, 2, 0x70001, -1, 0x40002, 77, 0x40004, -1, 0x40010, -1, 0x40020, -1)
+        wanted = {"security.capability": struct.pack("<6I", 0x03000001, 1 << 10, 0, 0, 0, 0x3b9a0000),
+                  "system.posix_acl_access": acl, "trusted.note": b"t", "user.note": b"u"}
+        (self.data / "tool").write_text("program")
+        os.chown(self.data / "tool", 33, 33)
+        for name, value in wanted.items():
+            os.setxattr(self.data / "tool", name, value)
+
+        def check(agent: str, volume: str) -> None:
+            file = Path(self.cluster.directory, agent, "volumes", volume, "tool")
+            self.assertEqual({name: os.getxattr(file, name) for name in wanted}, wanted, volume)
+
+        self.volumes("snapshot", "able.0.data", "first", check=True)
+        check(self.agent, "able.0.data.first")
+        self.volumes("copy", "able.0.data", "capable", "--to", self.other, check=True)
+        check(self.other, "capable")
+        self.volumes("backup", "--snapshot", "able", self.folder, check=True)
+        (self.data / "tool").unlink()
+        self.volumes("restore", "--force", "able", self.folder, check=True)
+        check(self.agent, "able.0.data")
+        self.volumes("move", "able.0", "--to", self.other, check=True)
+        check(self.other, "able.0.data")
+
+    def test_a_restore_fails_if_it_cannot_set_an_attribute(self) -> None:
+        self.deploy("strict")
+        member = tarfile.TarInfo("./tool")
+        member.pax_headers = {"SCHILY.xattr.security.capability": "damaged"}
+        archive = self.folder / "odd.tar.zst"
+        archive.write_bytes(subprocess.check_output(["zstd"], input=member.tobuf(tarfile.PAX_FORMAT) + bytes(10240)))
+        self.refused("security.capability", "restore", "--force", "strict.0.data", archive)
+        self.check_undisturbed()
 
     def test_a_huge_header_does_not_fill_the_memory(self):
         self.deploy("headed")

@@ -9,6 +9,7 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -18,6 +19,7 @@
 
 #include "agentlib/container/ids.hpp"
 #include "agentlib/container/subordinate_ids.hpp"
+#include "agentlib/files/file_capabilities.hpp"
 #include "agentlib/volumes/tar_listing.hpp"
 #include "base/files/owned_file.hpp"
 #include "base/files/whole_file.hpp"
@@ -30,10 +32,12 @@ namespace {
 bool pass_on_file_capabilities() {
   __user_cap_header_struct header{.version = _LINUX_CAPABILITY_VERSION_3, .pid = 0};
   __user_cap_data_struct data[2] = {};
-  data[0].effective = data[0].permitted = data[0].inheritable = (2u << CAP_FSETID) - 1;
+  constexpr std::uint32_t wanted = ((2u << CAP_FSETID) - 1) | 1u << CAP_SETFCAP;
+  data[0].effective = data[0].permitted = data[0].inheritable = wanted;
   if (::syscall(SYS_capset, &header, data) != 0) return false;
-  for (int one = CAP_CHOWN; one <= CAP_FSETID; ++one) {
-    if (::prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, one, 0, 0) != 0) return false;
+  for (int one = CAP_CHOWN; one <= CAP_SETFCAP; ++one) {
+    if ((wanted >> one & 1) != 0 && ::prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, one, 0, 0) != 0)
+      return false;
   }
   return true;
 }
@@ -54,16 +58,23 @@ bool set_listed_owner(int root, const ListedFile& listed) {
   const OwnedFile file(
       static_cast<int>(::syscall(SYS_openat2, root, listed.path.c_str(), &how, sizeof how)));
   struct stat info {};
-  if (!file || ::fstat(file.get(), &info) != 0 ||
-      ::fchownat(file.get(), "", user, group, AT_EMPTY_PATH) != 0)
-    return false;
+  if (!file || ::fstat(file.get(), &info) != 0) return false;
+  const std::string path = "/proc/self/fd/" + std::to_string(file.get());
+  const auto give = [&] { return ::fchownat(file.get(), "", user, group, AT_EMPTY_PATH) == 0; };
+  if (!(S_ISREG(info.st_mode) ? keep_capabilities(path, give) : give())) return false;
   // A new owner clears these bits.
   if (!S_ISREG(info.st_mode) || (info.st_mode & (S_ISUID | S_ISGID)) == 0) return true;
-  const std::string path = "/proc/self/fd/" + std::to_string(file.get());
   return ::chmod(path.c_str(), info.st_mode & ALLPERMS) == 0;
 }
 
 }  // namespace
+
+bool keep_capabilities(const std::string& path, const std::function<bool()>& change) {
+  char value[sizeof(vfs_ns_cap_data)];
+  const ssize_t size = ::getxattr(path.c_str(), capabilities_attribute, value, sizeof value);
+  return change() && (size <= 0 || ::setxattr(path.c_str(), capabilities_attribute, value,
+                                              static_cast<std::size_t>(size), 0) == 0);
+}
 
 void enter_portable_ids() {
   static bool has_entered = false;

@@ -2,6 +2,7 @@
 // with the numbers that a root agent uses. All other ids arrive as those of the agent's user.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -18,3 +19,6 @@ bool add_tar_owner_options(const std::string& volume, std::vector<std::string>& 
 // Sets the owners that `tar -vv --quoting-style=c` has listed in the file `index`. tar itself fails
 // on an id that it cannot set. Returns false with errno.
 bool set_listed_owners(const std::string& directory, const std::string& index);
+
+// Calls `change`, which clears the capabilities of this regular file, and sets them again.
+bool keep_capabilities(const std::string& path, const std::function<bool()>& change);

@@ -94,8 +94,10 @@ bool allocate_files(const std::string& copy, const FileStamps& stamps) {
     const int file = ::open(path, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
     if (file < 0) return errno == EACCES;  // Its task cannot write to it either.
     const timespec times[] = {info.st_atim, info.st_mtim};
-    const bool is_done = (::fallocate(file, 0, 0, info.st_size) == 0 || errno == EOPNOTSUPP) &&
-                         ::futimens(file, times) == 0;
+    const auto allocate = [&] {
+      return ::fallocate(file, 0, 0, info.st_size) == 0 || errno == EOPNOTSUPP;
+    };
+    const bool is_done = keep_capabilities(path, allocate) && ::futimens(file, times) == 0;
     ::close(file);
     return is_done;
   });
@@ -144,6 +146,9 @@ int run_receiver(const std::string& copy, bool is_last) {
       "--sparse",
       "--acls",
       "--xattrs",
+      "--filter=-x trusted.SGI_*",
+      "--filter=+x trusted.*",
+      "--filter=+x security.capability",
       "--filter=-x! user.*",
       "--numeric-ids",
       "--delete",

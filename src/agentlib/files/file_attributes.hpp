@@ -8,6 +8,10 @@ namespace cluster::agentlib {
 
 using FileAttributes = std::map<std::string, std::string>;
 
+using AttributeFilter = bool (*)(const std::string& name);
+FileAttributes read_attributes(int file, AttributeFilter);
+FileAttributes read_attributes(const std::string& path, AttributeFilter);
+
 // Attributes of users and ACLs are portable. Others give privileges, or belong to the machine.
 bool is_portable_attribute(const std::string& name);
 FileAttributes portable_attributes(int file);

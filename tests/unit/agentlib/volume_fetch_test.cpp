@@ -11,6 +11,7 @@
 
 #include "agentlib/storage/identity_files.hpp"
 #include "agentlib/volumes/operations/volume_operations.hpp"
+#include "agentlib/volumes/sync/tree_files.hpp"
 #include "agentlib/volumes/volume_copies.hpp"
 #include "cluster/runtime.hpp"
 #include "tests/catch.hpp"
@@ -143,6 +144,11 @@ void create_all_file_kinds(const std::string& root) {
     for (const char* kind : {"system.posix_acl_access", "system.posix_acl_default"})
       ::lsetxattr(path(name).c_str(), kind, acl.data(), acl.size() * sizeof acl[0], 0);
   }
+  const std::uint32_t capabilities[5] = {0x02000001, 1 << 10};
+  for (const char* name : {"program", "zeros"}) {
+    ::setxattr(path(name).c_str(), "security.capability", capabilities, sizeof capabilities, 0);
+    ::setxattr(path(name).c_str(), "trusted.note", "x", 1, 0);
+  }
   for (const char* name : {"program", "symlink", "fifo"})
     std::filesystem::create_hard_link(path(name), path("shared/") + name);
   ::chmod(path("program").c_str(), 06555);
@@ -163,7 +169,7 @@ std::map<std::string, std::string> facts_of_moved_tree(const std::string& root) 
     const std::hash<std::string> hash;
     if (S_ISREG(info.st_mode)) facts << hash(contents_of(path)) << ' ' << info.st_blocks / 1024;
     if (S_ISLNK(info.st_mode)) facts << std::filesystem::read_symlink(path);
-    for (const auto& [name, value] : portable_attributes(path)) facts << ' ' << name << hash(value);
+    for (const auto& [name, value] : volume_attributes(path)) facts << ' ' << name << hash(value);
     all[path.substr(root.size())] = facts.str();
   }
   return all;

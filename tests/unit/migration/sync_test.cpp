@@ -163,25 +163,25 @@ TEST_CASE("a hole that is punched between passes is one in the copy", "[migratio
   CHECK(end_of_hole(copy.get(), 0, 4 << 20) == 3 << 20);
 }
 
-TEST_CASE("a sender names what it leaves out", "[migration][sync]") {
+TEST_CASE("a copy has the set-id bits, capabilities and attributes of its files",
+          "[migration][sync]") {
   SyncedFolders folders;
   folders.write("tool", 0, "x");
   folders.pass(false);
-  CHECK(folders.sender->losses() == "");
   const std::string path = folders.base + "/from/tool";
   REQUIRE(::chmod(path.c_str(), 04700) == 0);
-  std::string expected;
   // Only root sets these two.
-  const std::uint32_t no_capabilities[5] = {0x02000000};
-  if (::setxattr(path.c_str(), "security.capability", no_capabilities, sizeof no_capabilities, 0) ==
-      0)
-    expected = "file capabilities (/tool)";
-  if (::setxattr(path.c_str(), "trusted.note", "x", 1, 0) == 0)
-    expected += (expected.empty() ? "" : ", ") + std::string("trusted.* attributes (/tool)");
+  const std::uint32_t capabilities[5] = {0x02000001, 1 << 10};
+  const bool has_capabilities =
+      ::setxattr(path.c_str(), "security.capability", capabilities, sizeof capabilities, 0) == 0;
+  const bool has_note = ::setxattr(path.c_str(), "trusted.note", "x", 1, 0) == 0;
 
   folders.pass(true);
 
-  CHECK(folders.sender->losses() == expected);
+  const std::string copy = folders.base + "/to/tool";
+  CHECK((::getxattr(copy.c_str(), "security.capability", nullptr, 0) > 0) == has_capabilities);
+  CHECK((::getxattr(copy.c_str(), "trusted.note", nullptr, 0) > 0) == has_note);
+  CHECK(folders.sender->losses() == "");
   CHECK(std::filesystem::status(folders.base + "/to/tool").permissions() ==
         std::filesystem::perms(04700));
 }

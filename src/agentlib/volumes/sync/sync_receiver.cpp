@@ -188,9 +188,7 @@ Result<void> SyncReceiver::set_metadata(const std::string& path, const SyncRecor
     const auto accessed = static_cast<std::int64_t>(record.number);
     info.st_atim = {.tv_sec = accessed / std::nano::den, .tv_nsec = accessed % std::nano::den};
   }
-  if (!S_ISLNK(info.st_mode) && !set_portable_attributes(full, *attributes))
-    return outcome(false, path);
-  return outcome(mirror_metadata(info, full), path);
+  return outcome(mirror_metadata(info, *attributes, full), path);
 }
 
 bool SyncReceiver::is_inside(const std::string& path) const {

@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "agentlib/container/ids.hpp"
+#include "agentlib/files/file_capabilities.hpp"
 #include "agentlib/volumes/file_stamps.hpp"
 #include "base/files/owned_file.hpp"
 #include "base/files/worker.hpp"
@@ -103,7 +104,12 @@ void SyncSender::choose_own_id(int root) {
   for (auto& [path, entry] : entries_) entry.version = 0;  // Their owners are sent again.
 }
 
-std::string SyncSender::metadata_of(struct stat info, const FileAttributes& attributes) const {
+std::string SyncSender::metadata_of(struct stat info, FileAttributes attributes) const {
+  // The agent's user is the root of its containers.
+  if (const auto found = attributes.find(capabilities_attribute);
+      own_id_ != 0 && found != attributes.end() &&
+      found->second == capabilities_for(found->second, ::geteuid()))
+    found->second = capabilities_for(found->second, root_image_ids.outside);
   if (own_id_ != 0 && info.st_uid == ::geteuid()) info.st_uid = own_id_;
   if (own_id_ != 0 && info.st_gid == ::getegid()) info.st_gid = own_id_;
   return encode_metadata(info, attributes);
@@ -118,11 +124,8 @@ Result<void> SyncSender::send_entry(WalkedEntry& found) {
     known->second.pass = pass_;
     return {};
   }
-  if (S_ISDIR(info.st_mode) || S_ISREG(info.st_mode)) {
-    if (!found.open()) return on_unreadable(found.path);
-    for (const std::string& kind : uncopied_properties(found.file.get()))
-      losses_.try_emplace(kind, found.path);
-  }
+  if ((S_ISDIR(info.st_mode) || S_ISREG(info.st_mode)) && !found.open())
+    return on_unreadable(found.path);
   if (S_ISCHR(info.st_mode) || S_ISBLK(info.st_mode)) losses_.try_emplace("devices", found.path);
   if (S_ISDIR(info.st_mode)) return send_directory(found);
   // Each pass links a further name again, because its file may have become another one.
@@ -139,7 +142,7 @@ Result<void> SyncSender::send_directory(const WalkedEntry& found) {
     done = replace({.kind = SyncKind::directory, .path = path});
   entries_[path] = {.kind = SyncKind::directory,
                     .pass = pass_,
-                    .metadata = metadata_of(found.info, portable_attributes(found.file.get())),
+                    .metadata = metadata_of(found.info, volume_attributes(found.file.get())),
                     .accessed = access_time_of(found.info)};
   if (!done || is_last_ || path.empty()) return done;
   // An unfinished copy may be all that is left of a volume, so it gets the owners now.
@@ -153,20 +156,18 @@ Result<void> SyncSender::send_special(const WalkedEntry& found) {
   SyncRecord record{.kind = S_ISFIFO(info.st_mode) ? SyncKind::fifo : SyncKind::socket,
                     .path = found.path};
   std::string target(PATH_MAX, '\0');
-  FileAttributes attributes;
   if (S_ISLNK(info.st_mode)) {
     const ssize_t size =
         ::readlinkat(found.parent, found.name.c_str(), target.data(), target.size());
     if (size < 0) return on_unreadable(found.path);
     record.kind = SyncKind::symlink;
     record.data = ByteView(target).substr(0, static_cast<std::size_t>(size));
-  } else if (S_ISFIFO(info.st_mode) || (S_ISSOCK(info.st_mode) && sends_specials_)) {
-    // Opening it would wake its writer.
-    attributes =
-        portable_attributes("/proc/self/fd/" + std::to_string(found.parent) + "/" + found.name);
-  } else {
+  } else if (!S_ISFIFO(info.st_mode) && !(S_ISSOCK(info.st_mode) && sends_specials_)) {
     return {};
   }
+  // Opening a FIFO would wake its writer.
+  const FileAttributes attributes =
+      volume_attributes("/proc/self/fd/" + std::to_string(found.parent) + "/" + found.name);
   if (auto done = replace(record); !done) return done;
   Entry& entry = entries_[found.path];
   entry.version = stamp_of(info, horizon_).version;
@@ -217,7 +218,7 @@ Result<void> SyncSender::send_file(int file, const struct stat& info, const std:
   return out_.add({.kind = SyncKind::metadata,
                    .path = path,
                    .number = access_time_of(info),
-                   .data = metadata_of(info, portable_attributes(file))});
+                   .data = metadata_of(info, volume_attributes(file))});
 }
 
 // Databases recycle their logs by renaming them. A wrong guess costs only time, because the blocks

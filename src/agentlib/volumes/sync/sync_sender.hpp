@@ -56,7 +56,7 @@ class SyncSender {
   };
 
   void choose_own_id(int root);
-  std::string metadata_of(struct stat info, const FileAttributes&) const;
+  std::string metadata_of(struct stat info, FileAttributes) const;
   Result<void> send_entry(WalkedEntry&);
   Result<void> send_directory(const WalkedEntry&);
   Result<void> send_special(const WalkedEntry&);

@@ -6,11 +6,11 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <climits>
 #include <tuple>
 
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/container/subordinate_ids.hpp"
+#include "agentlib/files/file_capabilities.hpp"
 
 namespace cluster::agentlib {
 namespace {
@@ -28,37 +28,52 @@ bool mirror_owner(const struct stat& info, const std::string& to) {
                              ::lchown(to.c_str(), ::geteuid(), ::getegid()) == 0);
 }
 
-}  // namespace
+bool is_privileged_attribute(const std::string& name) {
+  // XFS shows ACLs once more under names of its own.
+  return name == capabilities_attribute ||
+         (name.starts_with("trusted.") && !name.starts_with("trusted.SGI_"));
+}
 
-bool set_portable_attributes(const std::string& path, const FileAttributes& wanted) {
-  for (const auto& [name, value] : portable_attributes(path)) {
+bool is_volume_attribute(const std::string& name) {
+  return is_portable_attribute(name) || is_privileged_attribute(name);
+}
+
+bool mirror_attribute(const std::string& path, const std::string& name, const std::string& value) {
+  const auto set = [&](const std::string& bytes) {
+    return ::lsetxattr(path.c_str(), name.c_str(), bytes.data(), bytes.size(), 0) == 0;
+  };
+  if (set(value)) return true;
+  // Capabilities name the root of their containers, whom a rootless agent replaces as an owner.
+  return errno == EINVAL && name == capabilities_attribute && has_subordinate_ids() &&
+         set(capabilities_for(value, ::geteuid()));
+}
+
+bool mirror_attributes(const std::string& path, const FileAttributes& wanted,
+                       AttributeFilter is_meant) {
+  for (const auto& [name, value] : read_attributes(path, is_meant)) {
     if (!wanted.contains(name) && ::lremovexattr(path.c_str(), name.c_str()) != 0) return false;
   }
   // ACLs come last, because they may take away the permission to set the others.
   return std::all_of(wanted.rbegin(), wanted.rend(), [&](const auto& one) {
-    return !is_portable_attribute(one.first) ||
-           ::lsetxattr(path.c_str(), one.first.c_str(), one.second.data(), one.second.size(), 0) ==
-               0 ||
-           (errno == EINVAL && has_subordinate_ids());  // The ACL names another account.
+    return !is_meant(one.first) || mirror_attribute(path, one.first, one.second);
   });
 }
 
-std::vector<std::string> uncopied_properties(int file) {
-  std::vector<std::string> lost;
-  if (::flistxattr(file, nullptr, 0) <= 0) return lost;
-  std::string names(XATTR_LIST_MAX, '\0');
-  const ssize_t end = ::flistxattr(file, names.data(), names.size());
-  for (ssize_t at = 0; at < end;) {
-    const std::string_view name = names.c_str() + at;
-    at += std::ssize(name) + 1;
-    if (name == "security.capability") lost.emplace_back("file capabilities");
-    if (name.starts_with("trusted.")) lost.emplace_back("trusted.* attributes");
-  }
-  return lost;
+}  // namespace
+
+FileAttributes volume_attributes(int file) { return read_attributes(file, is_volume_attribute); }
+
+FileAttributes volume_attributes(const std::string& path) {
+  return read_attributes(path, is_volume_attribute);
 }
 
-bool mirror_metadata(const struct stat& info, const std::string& to) {
-  if (!mirror_owner(info, to)) return false;
+bool mirror_metadata(const struct stat& info, const FileAttributes& attributes,
+                     const std::string& to) {
+  if (!S_ISLNK(info.st_mode) && !mirror_attributes(to, attributes, is_portable_attribute))
+    return false;
+  // A new owner clears capabilities and set-id bits.
+  if (!mirror_owner(info, to) || !mirror_attributes(to, attributes, is_privileged_attribute))
+    return false;
   if (!S_ISLNK(info.st_mode) && ::chmod(to.c_str(), info.st_mode & ALLPERMS) != 0) return false;
   const timespec times[] = {info.st_atim, info.st_mtim};
   return ::utimensat(AT_FDCWD, to.c_str(), times, AT_SYMLINK_NOFOLLOW) == 0;

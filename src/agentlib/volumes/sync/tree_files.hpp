@@ -6,19 +6,20 @@
 #include <map>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "agentlib/files/file_attributes.hpp"
 
 namespace cluster::agentlib {
 
-bool set_portable_attributes(const std::string& path, const FileAttributes& wanted);
-// Names what a copy of this open file lacks: "file capabilities".
-std::vector<std::string> uncopied_properties(int file);
+// Returns the portable attributes, file capabilities and `trusted.*` attributes. The other ones,
+// such as labels of SELinux, belong to the machine.
+FileAttributes volume_attributes(int file);
+FileAttributes volume_attributes(const std::string& path);
 
-// Sets owner, mode and times. Set-id bits give nobody rights: other accounts cannot reach volumes,
-// and tasks mount them with `nosuid`.
-bool mirror_metadata(const struct stat& info, const std::string& to);
+// Sets owner, mode, times and such attributes, and removes the other ones of these kinds. Set-id
+// bits and capabilities give nobody rights: other accounts cannot reach volumes, and tasks mount
+// them with `nosuid`.
+bool mirror_metadata(const struct stat& info, const FileAttributes&, const std::string& to);
 bool remove_mirrored(const std::string& path);
 
 // Returns the end of the hole at `offset`, or `offset` if there is data.
