@@ -253,6 +253,7 @@ class MigrationTest(TwoClusters):
         self.create("docs", DB, WEB, WEB.replace('"web"', '"idle"'), REPORT, ARCHIVE)
         ok("eu", "scale", "docs~idle", "0")
         ok("eu", "scale", "docs~web", "2")
+        ok("eu", "schedules", "pause", "docs~report")
         before = rows("eu", "export", "docs", str(self.folder / "first"))
         self.assertNotIn("sesame", json.dumps(before))
         self.refused("not empty", "eu", "export", "docs", str(self.folder / "first"))
@@ -264,6 +265,10 @@ class MigrationTest(TwoClusters):
         self.assertIn("instances = 2", after["files"]["web.toml"])
         self.assertIn("instances = 0", after["files"]["idle.toml"])
         self.assertEqual(before["files"], after["files"])
+        self.assertEqual({one["name"]: one["paused"] for one in rows("us", "schedules", "--project", "docs")},
+                         {"docs~report": True, "docs~archive": False})
+        ok("us", "schedules", "resume", "docs~report")
+        self.assertNotIn("paused", rows("us", "export", "docs", str(self.folder / "third"))["files"]["report.toml"])
 
 
 class PermissionsTest(TwoClusters):

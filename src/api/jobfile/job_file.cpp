@@ -16,6 +16,7 @@
 #include "api/jobfile/toml_nesting.hpp"
 #include "api/jobfile/toml_reader.hpp"
 #include "api/jobfile/volume_targets.hpp"
+#include "api/model/paused_schedule.hpp"
 #include "api/model/project.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_disk.hpp"
@@ -32,7 +33,7 @@ namespace {
 
 const std::vector<std::string>& job_keys() {
   static const auto all = [] {
-    std::vector<std::string> keys{"name", "kind", "stage", "parameters", "project"};
+    std::vector<std::string> keys{"name", "kind", "stage", "parameters", "project", "paused"};
     keys.insert(keys.end(), service_setting_names().begin(), service_setting_names().end());
     keys.insert(keys.end(), schedule_setting_names().begin(), schedule_setting_names().end());
     keys.insert(keys.end(), job_setting_names().begin(), job_setting_names().end());
@@ -135,6 +136,12 @@ class JobReader : public TomlReader {
     }
     file.service = service(root, job.kind);
     file.schedule = schedule(root, job);
+    if (const toml::node* paused = root.get("paused")) {
+      if (!paused->is_boolean()) refuse(*paused, "paused must be true or false");
+      if (!root.contains("schedule"))
+        refuse(*paused, "paused needs a schedule, such as schedule = \"0 2 * * *\"");
+      if (paused->value_or(false)) file.service.notes[paused_schedule_note] = "true";
+    }
     check_order(job);
     file.deadline = set_job_settings(root, job);
     file.time_zone = text(root, "time_zone");

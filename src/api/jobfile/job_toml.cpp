@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "api/model/paused_schedule.hpp"
 #include "base/task/usual_resources.hpp"
 #include "base/text/json_text.hpp"
 #include "cluster/project_names.hpp"
@@ -162,6 +163,8 @@ Table job_table(const JobSpec& job, const ServiceSettings& settings,
   if (!job.project.empty()) table["project"] = job.project;
   if (job.kind == JobKind::service) table["kind"] = "service";
   add_fields(to_json(schedule), table);
+  if (!schedule.times.empty() && settings.notes.contains(paused_schedule_note))
+    table["paused"] = true;
   add_fields(to_json(job.settings), table);
   const bool is_alone = job.stages.size() == 1;
   if (is_alone) {

@@ -59,6 +59,19 @@ Result<std::vector<Bytes>> read_upload_chunks(const Call& call, const std::strin
   return chunks;
 }
 
+Result<std::string> read_upload(const Call& call, const std::string& project,
+                                const std::string& role, const std::string& digest) {
+  const auto chunks = read_upload_chunks(call, project, role, digest);
+  if (!chunks) return chunks.error();
+  std::string stream;
+  for (std::size_t i = 1; i < chunks->size(); ++i) {
+    const auto data = decode_upload_chunk((*chunks)[i].view());
+    if (!data) return data.error();
+    stream += data->view();
+  }
+  return stream;
+}
+
 ClusterSite::ClusterSite(MigrationHost& host, const Call& own, const Call& other)
     : host_(host),
       own_(own),

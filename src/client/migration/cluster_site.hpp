@@ -12,6 +12,9 @@
 
 namespace cluster::calls {
 
+// Returns the files of one of the project's uploads as a stream (base/files/file_stream.hpp).
+Result<std::string> read_upload(const Call&, const std::string& project, const std::string& role,
+                                const std::string& digest);
 // Returns the chunks of one of the project's uploads. The first is its manifest.
 Result<std::vector<Bytes>> read_upload_chunks(const Call&, const std::string& project,
                                               const std::string& role, const std::string& digest);

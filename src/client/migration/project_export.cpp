@@ -6,6 +6,7 @@
 
 #include "api/model/built_images.hpp"
 #include "api/model/job.hpp"
+#include "api/model/paused_schedule.hpp"
 #include "api/model/project_scope.hpp"
 #include "api/model/uploads.hpp"
 #include "api/rules/workloads.hpp"
@@ -25,6 +26,8 @@ JobSpec exported_spec(const operators::Workload& workload) {
   spec.version = 0;
   spec.service_settings = workload.settings;
   if (workload.schedule) spec.schedule = workload.schedule->settings;
+  if (workload.schedule && workload.schedule->is_paused)
+    spec.service_settings.notes[paused_schedule_note] = "true";
   // The deployment of an application adds this itself.
   for (StageSpec& stage : spec.stages) stage.command.environment.erase("CLUSTER_INPUTS_DIGEST");
   return unqualified(std::move(spec));
@@ -37,19 +40,15 @@ Result<void> export_uploads(const Call& call, const std::string& project, JobSpe
   std::map<std::string, std::string> sources;  // By digest.
   for (StageSpec& stage : spec.stages) {
     for (Upload& upload : stage.settings.uploads) {
-      const auto chunks = read_upload_chunks(call, project, role_of(spec), upload.digest);
-      if (!chunks) return chunks.error();
+      const std::string digest = upload.digest;
       const std::string path = path_of(upload);
       const auto [source, is_new] =
           sources.emplace(upload.digest, ".uploads/" + std::to_string(streams.size() + 1));
       upload = {.source = source->second, .path = path.empty() ? "." : path};
       if (!is_new) continue;
-      std::string& stream = streams[upload.source];
-      for (std::size_t i = 1; i < chunks->size(); ++i) {
-        const auto data = decode_upload_chunk((*chunks)[i].view());
-        if (!data) return data.error();
-        stream += data->view();
-      }
+      auto stream = read_upload(call, project, role_of(spec), digest);
+      if (!stream) return stream.error();
+      streams[upload.source] = *std::move(stream);
     }
   }
   return {};
@@ -63,8 +62,6 @@ std::vector<std::string> export_warnings(const operators::ProjectWorkloads& work
   for (const MigratedVolume& volume : contents.volumes)
     all.insert("the data of the volume " + volume.name + " is not exported");
   for (const operators::Workload& one : workloads.all) {
-    if (one.schedule && one.schedule->is_paused)
-      all.insert("schedule " + one.job.name + " is paused, but its file would start it");
     for (const std::string& image : operators::images_of_job(one.job)) {
       if (parse_built_image(image)) all.insert("only this cluster has the built image " + image);
     }

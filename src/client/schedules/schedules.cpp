@@ -9,6 +9,8 @@
 #include "api/calendar/times.hpp"
 #include "api/lists/coming_times.hpp"
 #include "api/lists/job_lists.hpp"
+#include "api/model/format.hpp"
+#include "api/model/paused_schedule.hpp"
 #include "api/wire/schedule_messages.hpp"
 #include "api/wire/service_messages.hpp"
 #include "client/jobs/submit.hpp"
@@ -52,6 +54,11 @@ Op<ScheduleInfo> store_schedule(Call call, JobSpec given, ChangeOptions options)
   if (given.schedule.times.empty() || given.name.empty()) {
     co_return Error{Errc::invalid_argument,
                     "a schedule needs a name, and times such as \"0 2 * * *\""};
+  }
+  // Earlier masters would start the schedule.
+  if (given.service_settings.notes.contains(paused_schedule_note)) {
+    const auto is_known = co_await await_format(call, registry::format_of_safe_defaults);
+    if (!is_known) co_return is_known.error();
   }
   auto spec = scoped_spec(call, std::move(given));
   if (!spec) co_return spec.error();

@@ -8,6 +8,7 @@
 #include "api/model/failure_hook.hpp"
 #include "api/model/format.hpp"
 #include "api/model/importance.hpp"
+#include "api/model/paused_schedule.hpp"
 #include "api/rules/schedule_health.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/check.hpp"
@@ -113,6 +114,10 @@ Result<ChangedSchedule> create(const ScheduleRecord* known, const wire::DeployRe
   }
   record.settings = request.schedule;
   record.notes = request.settings.notes;
+  if (record.notes.erase(paused_schedule_note) > 0) {
+    record.is_paused = true;
+    record.waiting.clear();
+  }
   record.job.clear();
   append_base64(encoded.view(), record.job);
   if (known == nullptr || record != *known) {
