@@ -225,6 +225,9 @@ AdminService::Need AdminService::need_of(runtime::SessionId session,
     }
     if (start->kind == wire::VolumeOperationKind::send_changes && start->parts.size() == 1)
       return {.right = Right::agents, .task = {}, .volume = start->parts.front().volume};
+    // It reads only the task's sandbox, like `read_files`.
+    if (start->kind == wire::VolumeOperationKind::backup && !start->task.empty())
+      return {.right = Right::output, .task = {start->framework, start->task}, .enters_task = true};
     if (start->kind != wire::VolumeOperationKind::restore_dump) return {Right::agents, {}};
     return {Right::exec, {start->framework, start->task}};
   }

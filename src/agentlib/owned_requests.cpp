@@ -70,7 +70,7 @@ bool OwnedRequests::covers(const wire::AdminBody& request) {
   if (const auto* change = request.get_if<wire::ChangeVolume>())
     return change->action == wire::VolumeAction::snapshot;
   if (const auto* start = request.get_if<wire::StartVolumeOperation>())
-    return start->kind <= wire::VolumeOperationKind::restore;
+    return start->kind <= wire::VolumeOperationKind::restore && start->task.empty();
   return request.is<wire::GetUsage, wire::GetVolumes, wire::RemoveVolume>();
 }
 

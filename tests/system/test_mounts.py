@@ -144,24 +144,60 @@ services:
         self.assertEqual(self.inside("far~web", "cat /state/x"), "one")
 
     @unittest.skipIf(os.environ.get("CLUSTER_HAS_ADAPTERS") == "0", "needs the importers")
-    def test_files_in_the_uploaded_copies_of_running_tasks_move_into_the_volume(self):
+    def test_the_uploaded_copy_of_a_task_becomes_the_volume_as_the_task_leaves_it(self) -> None:
         self.make_remote()
-        for name in ("code", "edited"):
+        for name in ("code", "edited", "deleted"):
             self.write(f"moved/site/{name}", "old ")
-            os.utime(self.base / "moved/site" / name, (1, 1))
         place = "mounts/site-" + hashlib.sha256(b"./site").hexdigest()[:6]
+        common = {"kind": "service", "image": self.ok("build", "old", "image"), "deployment": {"healthy_for": "0s"}}
         self.ok("projects", "create", "moved")
-        self.ok("deploy", "--wait", "--project", "moved", "-", input=json.dumps({
-            "name": "web", "kind": "service", "image": self.ok("build", "old", "image"), "deployment": {"healthy_for": "0s"},
-            "uploads": [f"{self.base}/moved/site:{place}"], "volumes": [{"kind": "sandbox", "source": place, "target": "/site"}]}))
-        self.inside("moved~web", "echo -n 'task ' > /site/edited; echo photo > /site/photo")
+        # Release 1.1 has deployed the file so. The group of the volumes is on another agent than the copy.
+        for service in ({"name": "db", "volumes": ["data:/data"], "colocate": "volumes",
+                         "placement": ["hostname is agent-1"]},
+                        {"name": "web", "instances": 2, "uploads": [f"{self.base}/moved/site:{place}"],
+                         "placement": ["hostname is agent-2"], "stop_signal": "SIGTERM",
+                         "command": ["sh", "-c", "trap 'echo last > /site/stop; exit' TERM; sleep 600 & wait"],
+                         "volumes": [{"kind": "sandbox", "source": place, "target": "/site"}]}):
+            self.ok("deploy", "--wait", "--project", "moved", "-", input=json.dumps(common | service))
+        self.write("moved/compose.yaml", f"""
+services:
+  db: {{{COMMON}, volumes: ["data:/data"]}}
+  web: {{{COMMON}, volumes: ["./site:/site"]}}
+volumes: {{data: }}
+""")
+        self.assertIn("2 tasks have a copy each", self.deploy("moved", check=False))
+        self.ok("scale", "--wait", "moved~web", "1")
+        until(lambda: len(self.cluster.running("moved~web")) == 1 == sum(
+            task["state"] != "killed" for task in self.cluster.tasks("moved~web")), 30, "one task is left")
+        self.inside("moved~web", "echo -n 'task ' > /site/edited; echo photo > /site/photo; "
+                                 "chown 33:34 /site/photo; busybox rm /site/deleted")
         self.write("moved/site/code", "new ")
-        self.write("moved/compose.yaml", f'services:\n  web: {{{COMMON}, user: "7", volumes: ["./site:/site"]}}\n')
+        self.assertIn("the files of ./site have changed", self.deploy("moved", check=False))
+        self.write("moved/site/code", "old ")
 
         self.deploy("moved")
 
-        self.assertEqual(self.inside("moved~web", "echo more >> /site/photo; cat /site/*"), "new task photo\nmore")
+        self.assertEqual(self.inside("moved~web", "cat /site/*; stat -c %u:%g /site/photo"), "old task photo\nlast\n33:34")
         self.assertIn("web: unchanged", self.deploy("moved"))
+
+    @unittest.skipIf(os.environ.get("CLUSTER_HAS_ADAPTERS") == "0", "needs the importers")
+    def test_only_an_agent_that_has_had_volumes_of_the_project_holds_up_a_new_volume(self) -> None:
+        def deploy(volume: str) -> str:
+            self.write("waits/compose.yaml",
+                       f'services:\n  web: {{{COMMON}, volumes: ["{volume}:/data"]}}\nvolumes:\n  {volume}:\n')
+            done = self.cluster("deploy", "waits/compose.yaml", cwd=self.base)
+            return "" if done.returncode == 0 else done.stderr
+
+        self.ok("projects", "create", "waits")
+        self.ok("run", "--project", "waits", "--set", 'placement=["hostname is agent-3"]', "--set",
+                'volumes=[{"kind": "persistent", "source": "waits_data", "target": "v", "shared": true}]', "--", "true")
+        self.addCleanup(self.cluster.up)
+        self.cluster.kill("agent-3")
+        self.assertIn("agent agent-3 does not respond, and may have earlier data", deploy("fresh"))
+
+        self.cluster.up()
+        self.cluster.kill("agent-4")
+        self.assertEqual(deploy("fresh"), "")
 
     def test_a_volume_that_must_exist_is_not_created(self):
         read = ("run", "--set", 'placement=["hostname is agent-1"]', "--set")

@@ -109,9 +109,10 @@ Result<void> renew_anonymous_volumes(ApplicationRun&);
 
 // Fails if the project lacks a volume with `must_exist`.
 Result<void> check_external_volumes(ApplicationRun&);
-// Fails if a local directory has changed since its volume began with its files.
+// Fails if a local directory has changed since its volume began with its files, or if tasks have
+// copies of it that one volume cannot keep.
 Result<void> check_initial_files(ApplicationRun&);
-// Adds what running tasks have written to their uploaded copies of such a directory.
+// Stops a service that writes to an uploaded copy of such a directory, and makes that its volume.
 Result<void> provide_initial_files(ApplicationRun&);
 
 // project_stop.cpp and project_start.cpp
@@ -234,6 +235,13 @@ void report_urls(const ApplicationRun&, const JobSpec& service, const std::strin
 Result<void> keep_volume_spellings(ApplicationRun&);
 
 // earlier_deployments.cpp
+
+// Returns the project's volumes, also those that the masters know on silent agents. Null: the
+// caller may not list them.
+Result<const VolumeList*> project_volumes(ApplicationRun&);
+// Call this before concluding that the project lacks a volume. Unless the deployment is forced, it
+// fails if a silent agent has had volumes of the project.
+Result<void> check_volumes_known(ApplicationRun&, const std::string& missing);
 
 // Deals with data that an earlier version has stored in a volume which a claim template replaces.
 // A single instance keeps that volume. With several, it fails unless the deployment is forced.

@@ -377,7 +377,6 @@ Result<void> prepare_application(ApplicationRun& run) {
                                                                 mount_covered_volumes,
                                                                 check_unsaved_files,
                                                                 check_masters_keep_files,
-                                                                provide_initial_files,
                                                                 store_application_secrets,
                                                                 look_up_private_images,
                                                                 note_image_digests,
@@ -386,6 +385,7 @@ Result<void> prepare_application(ApplicationRun& run) {
                                                                 reconcile_job_notes,
                                                                 release_application_parts,
                                                                 renew_anonymous_volumes,
+                                                                provide_initial_files,
                                                                 resume_stopped_schedules}) {
     steps.push_back({.run = [&run, step] { return attempt_preparation(run, step); }});
   }

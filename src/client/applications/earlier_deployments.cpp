@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
 #include <set>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "api/model/colocation.hpp"
 #include "api/model/replaced_volumes.hpp"
 #include "client/applications/application_run.hpp"
+#include "client/lookups/missing_feature.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -19,41 +21,69 @@ constexpr const char* machine_name_note = "application.machine_name.";
 // With "JOB/VOLUME", it says that this external volume was created with `sub_path`s.
 constexpr const char* sub_paths_note = "volume.sub_paths.";
 
-// Asks the agents for the project's volumes when they are first needed.
-class StoredVolumes {
- public:
-  // `question` completes the warning "could not check whether".
-  StoredVolumes(ApplicationRun& run, const char* question) : run_(run), question_(question) {}
+// After a failover or a restart, agents are disconnected for a moment.
+constexpr Duration agent_return_wait = std::chrono::seconds(5);
+constexpr Duration agent_return_interval = std::chrono::milliseconds(200);
 
-  const VolumeInfo* find(const std::string& name) {
-    const auto found = std::ranges::find(all(), run_.key(name), &VolumeInfo::name);
-    return found == all().end() ? nullptr : &*found;
+bool may_return_soon(const Client& client, const std::vector<SkippedAgent>& silent) {
+  const auto agents = client.agents().get();
+  return agents && std::ranges::any_of(*agents, [&](const AgentInfo& one) {
+           return one.state == AgentPresence::registered &&
+                  std::ranges::count(silent, one.id.value(), &SkippedAgent::agent) > 0;
+         });
+}
+
+Result<VolumeList> list_project_volumes(ApplicationRun& run) {
+  const Time deadline = run.call.host().now() + agent_return_wait;
+  for (;;) {
+    auto list = run.client.volumes().get();
+    if (!list || list->skipped.empty() || run.call.host().now() >= deadline ||
+        !may_return_soon(run.client, list->skipped))
+      return list;
+    if (auto waited = run.steps.wait({}, {.interval = agent_return_interval}); !waited)
+      return waited.error();
   }
+}
 
-  bool has_instance_volume(const std::string& job, const std::string& name) {
-    return std::ranges::any_of(all(), [&](const VolumeInfo& one) {
-      return one.name.starts_with(run_.key(job) + ".") && one.name.ends_with("." + name);
-    });
-  }
-
- private:
-  const std::vector<VolumeInfo>& all() {
-    if (volumes_) return *volumes_;
-    const auto list = run_.client.volumes().get();
-    volumes_ = list ? list->volumes : std::vector<VolumeInfo>();
-    if (!list || !list->skipped.empty()) {
-      run_.report(
-          {.kind = ApplicationEventKind::warning,
-           .text = fmt::format("could not check whether {}: {}", question_,
-                               list ? "some agents did not respond" : list.error().context)});
+// The masters record no shared volume after its job has ended, but they remember the tasks.
+Result<bool> has_had_volumes(ApplicationRun& run, const VolumeList& list,
+                             const std::string& agent) {
+  if (std::ranges::count(list.volumes, agent, &VolumeInfo::agent) > 0) return true;
+  const auto tasks = run.client.tasks({.allow_missing = true}).get();
+  if (!tasks) return tasks.error();
+  std::set<std::string> jobs;
+  for (const TaskInfo& task : *tasks) {
+    if (task.agent != agent || task.job.empty() || !jobs.insert(task.job).second) continue;
+    const auto spec = run.client.job_spec(task.job).get();
+    if (!spec && spec.error().code != Errc::not_found) return spec.error();
+    if (!spec) continue;
+    for (const StageSpec& stage : spec->stages) {
+      if (std::ranges::count(stage.settings.volumes, VolumeKind::persistent, &VolumeMount::kind) >
+          0)
+        return true;
     }
-    return *volumes_;
   }
+  return false;
+}
 
-  ApplicationRun& run_;
-  const char* question_;
-  std::optional<std::vector<VolumeInfo>> volumes_;
-};
+// Returns null if the project has no such volume.
+template <class Predicate>
+Result<const VolumeInfo*> find_stored(ApplicationRun& run, const std::string& name,
+                                      Predicate is_meant) {
+  const auto list = project_volumes(run);
+  if (!list) return list.error();
+  if (*list != nullptr) {
+    const auto found = std::ranges::find_if((*list)->volumes, is_meant);
+    if (found != (*list)->volumes.end()) return &*found;
+  }
+  if (auto known = check_volumes_known(run, name); !known) return known.error();
+  return static_cast<const VolumeInfo*>(nullptr);
+}
+
+bool is_instance_volume(const VolumeInfo& volume, const std::string& job_key,
+                        const std::string& name) {
+  return volume.name.starts_with(job_key + ".") && volume.name.ends_with("." + name);
+}
 
 // Earlier versions made a separate volume for each `subPath` of a Kubernetes claim, and mounted an
 // external volume whole. Data that was stored so keeps its layout.
@@ -68,7 +98,9 @@ class SubPathLayouts {
     if (!mount.csi.driver.empty()) return adopt_whole_volume(job.name, deployed, mount);
     const std::string name = volume_named_after(mount.source + "/" + mount.sub_path);
     if (has_mount(deployed, mount.source, mount.sub_path)) return {};
-    if (!has_mount(deployed, name, "") && !exists(job.name, name)) return {};
+    const auto is_separate = has_mount(deployed, name, "") ? true : exists(job.name, name);
+    if (!is_separate) return is_separate.error();
+    if (!*is_separate) return {};
     run_.report(
         {.name = job.name,
          .text = fmt::format("{} keeps its data in the separate volume {}", mount.target, name)});
@@ -93,9 +125,11 @@ class SubPathLayouts {
     const std::string note = sub_paths_note + job + "/" + mount.source;
     // Only job files name a volume by its id.
     if (run_.notes.contains(note) || !mount.csi.id.empty()) return {};
-    if (has_mount(deployed, mount.source, mount.sub_path) ||
-        (!has_mount(deployed, mount.source, "") && !exists(job, mount.source)))
-      return run_.set_notes({{note, "true"}});
+    const auto is_whole = has_mount(deployed, mount.source, mount.sub_path) ? false
+                          : has_mount(deployed, mount.source, "")           ? true
+                                                                  : exists(job, mount.source);
+    if (!is_whole) return is_whole.error();
+    if (!*is_whole) return run_.set_notes({{note, "true"}});
     run_.report({.kind = ApplicationEventKind::warning,
                  .name = job,
                  .text = fmt::format(
@@ -105,12 +139,15 @@ class SubPathLayouts {
     return {};
   }
 
-  bool exists(const std::string& job, const std::string& name) {
-    return volumes_.find(name) != nullptr || volumes_.has_instance_volume(job, name);
+  Result<bool> exists(const std::string& job, const std::string& name) {
+    const auto found = find_stored(run_, name, [&](const VolumeInfo& one) {
+      return one.name == run_.key(name) || is_instance_volume(one, run_.key(job), name);
+    });
+    if (!found) return found.error();
+    return *found != nullptr;
   }
 
   ApplicationRun& run_;
-  StoredVolumes volumes_{run_, "a subPath has earlier data in a separate volume"};
 };
 
 // See `replaced_volume_note`.
@@ -119,14 +156,21 @@ class ReplacedVolume {
   ReplacedVolume(ApplicationRun& run, JobSpec& job, std::string own, std::string earlier)
       : run_(run), job_(job), own_(std::move(own)), earlier_(std::move(earlier)) {}
 
-  Result<void> settle(StoredVolumes& stored) {
+  Result<void> settle() {
     const auto service = run_.deployed_spec(job_.name);
     if (!service && service.error().code != Errc::not_found) return service.error();
     if (service && !is_mounted(service->stages.front().settings)) return {};
-    const bool has_own = stored.has_instance_volume(job_.name, own_);
+    const auto own = find_stored(run_, own_, [&](const VolumeInfo& one) {
+      return is_instance_volume(one, run_.key(job_.name), own_);
+    });
+    if (!own) return own.error();
+    const bool has_own = *own != nullptr;
     bool is_certain = service.has_value();
     if (!service) {
-      const VolumeInfo* left = has_own ? nullptr : find_earlier(stored);
+      if (has_own) return {};
+      const auto found = find_earlier();
+      if (!found) return found.error();
+      const VolumeInfo* left = *found;
       if (left == nullptr) return {};
       // Another job may have a claim with this name.
       is_certain = left->creator.empty() || unqualified_name(left->creator) == job_.name;
@@ -183,11 +227,11 @@ class ReplacedVolume {
     return has_earlier;
   }
 
-  const VolumeInfo* find_earlier(StoredVolumes& stored) const {
-    for (const std::string& name : earlier_names()) {
-      if (const VolumeInfo* volume = stored.find(name)) return volume;
-    }
-    return nullptr;
+  Result<const VolumeInfo*> find_earlier() const {
+    const std::set<std::string> names = earlier_names();
+    return find_stored(run_, earlier_, [&](const VolumeInfo& one) {
+      return names.contains(std::string(unqualified_name(one.name)));
+    });
   }
 
   Result<void> keep() {
@@ -236,8 +280,38 @@ std::string installing_note_of(const ApplicationRun& run) {
 
 }  // namespace
 
+Result<const VolumeList*> project_volumes(ApplicationRun& run) {
+  if (!run.volumes) {
+    auto list = list_project_volumes(run);
+    const bool is_lasting = list || list.error().code == Errc::permission ||
+                            is_feature_missing(list.error()) ||
+                            (run.options.force && !is_failover(list.error()));
+    if (!is_lasting) return list.error();
+    run.volumes = std::move(list);
+  }
+  const Result<VolumeList>& list = *run.volumes;
+  return list ? &*list : static_cast<const VolumeList*>(nullptr);
+}
+
+Result<void> check_volumes_known(ApplicationRun& run, const std::string& missing) {
+  const auto list = project_volumes(run);
+  if (!list) return list.error();
+  if (*list == nullptr || run.options.force) return {};
+  for (const SkippedAgent& agent : (*list)->skipped) {
+    const auto is_involved = has_had_volumes(run, **list, agent.agent);
+    if (!is_involved) return is_involved.error();
+    if (!*is_involved) continue;
+    return Error{
+        Errc::conflict,
+        fmt::format("agent {} does not respond, and may have earlier data for the volume {}; "
+                    "start it, give it up with `cluster agents gone {}`, or deploy with --force "
+                    "to go on without that data",
+                    agent.hostname, missing, agent.agent)};
+  }
+  return {};
+}
+
 Result<void> keep_replaced_volumes(ApplicationRun& run) {
-  StoredVolumes stored(run, "a claim that a claim template replaces has earlier data");
   for (ApplicationJob& job : run.spec.jobs) {
     auto& notes = job.spec.service_settings.notes;
     const auto is_replacement = [](const auto& note) {
@@ -247,7 +321,7 @@ Result<void> keep_replaced_volumes(ApplicationRun& run) {
       if (!is_replacement(note)) continue;
       ReplacedVolume volume(run, job.spec, note.first.substr(replaced_volume_note.size()),
                             note.second);
-      if (auto settled = volume.settle(stored); !settled) return settled;
+      if (auto settled = volume.settle(); !settled) return settled;
     }
     std::erase_if(notes, is_replacement);
   }

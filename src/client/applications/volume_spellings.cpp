@@ -37,12 +37,10 @@ Result<VolumeNameSet> present_volumes(ApplicationRun& run, const VolumeNameSet& 
     if (service) add_named_volumes(*service, present);
   }
   if (std::ranges::includes(present, wanted)) return present;
-  const auto list = run.client.volumes().get();
-  if (!list && is_failover(list.error())) return list.error();
-  if (list ? !list->skipped.empty() : list.error().code != Errc::permission)
-    run.warn("", "could not ask all agents whether a new volume has data under Docker's name");
-  if (!list) return present;
-  for (const VolumeInfo& volume : list->volumes) {
+  const auto list = project_volumes(run);
+  if (!list) return list.error();
+  if (*list == nullptr) return present;
+  for (const VolumeInfo& volume : (*list)->volumes) {
     const std::string name(unqualified_name(volume.name));
     if (!run.shares_project || wanted.contains(name) ||
         jobs.contains(std::string(unqualified_name(volume.creator))))
@@ -75,7 +73,11 @@ Result<void> keep_volume_spellings(ApplicationRun& run) {
       return !wanted.contains(one) &&
              (is_docker_spelling(run, name, one) || is_docker_spelling(run, one, name));
     });
-    if (present->contains(name) || other == present->end()) continue;
+    if (present->contains(name)) continue;
+    if (other == present->end()) {
+      if (auto known = check_volumes_known(run, name); !known) return known;
+      continue;
+    }
     run.report({.text = fmt::format("volume {} keeps its data in {}", name, run.key(*other))});
     respell_volume(run.spec, name, *other);
   }

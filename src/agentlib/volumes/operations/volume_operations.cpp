@@ -40,6 +40,11 @@ std::string problem_of_operation(const wire::StartVolumeOperation& request) {
                           is_safe(TaskKey{request.framework, request.task});
     return is_valid ? "" : "name one dump, a task and a command";
   }
+  if (is_sandbox_backup(request)) {
+    const bool is_valid =
+        request.parts.size() == 1 && is_safe(TaskKey{request.framework, request.task});
+    return is_valid ? "" : "name a task, and one directory of its sandbox";
+  }
   const bool is_scheduled = request.kind >= wire::VolumeOperationKind::capture;
   if (request.kind > wire::VolumeOperationKind::restore_dump && !is_scheduled &&
       (request.parts.size() != 1 || request.move == 0))
@@ -67,7 +72,7 @@ std::string problem_of_operation(const wire::StartVolumeOperation& request) {
 std::string owner_of_operation(const std::string& directory,
                                const wire::StartVolumeOperation& request) {
   if (request.kind > wire::VolumeOperationKind::restore_dump) return "";
-  if (request.kind == wire::VolumeOperationKind::restore_dump)
+  if (request.kind == wire::VolumeOperationKind::restore_dump || is_sandbox_backup(request))
     return slot_owner_of_task(directory, {request.framework, request.task});
   const wire::VolumePart& part = request.parts.front();
   const auto identity = read_identity(directory + "/volumes", part.volume);
@@ -157,6 +162,10 @@ Result<wire::AdminBody> VolumeOperations::start(runtime::SessionId session,
   if (request.kind == wire::VolumeOperationKind::send_changes) {
     if (auto found = check_source(request.parts.front().volume); !found) return found.error();
   }
+  if (is_sandbox_backup(request) &&
+      std::ranges::count(monitor_.open_tasks(), TaskKey{request.framework, request.task},
+                         &OpenTask::key) > 0)
+    return Error{Errc::conflict, "task " + request.task.value() + " has not ended"};
   const bool adds_data = request.kind == wire::VolumeOperationKind::copy ||
                          request.kind == wire::VolumeOperationKind::restore ||
                          (request.kind == wire::VolumeOperationKind::stage && !request.replaces);
@@ -195,7 +204,9 @@ Result<wire::AdminBody> VolumeOperations::start(runtime::SessionId session,
           "of", request.parts.empty() ? std::string() : request.parts.front().volume, "why",
           result.error().context);
     }
-    if (request.kind > wire::VolumeOperationKind::capture && !channel.is_shut_down()) report();
+    const bool is_reported = request.kind == wire::VolumeOperationKind::restore ||
+                             request.kind > wire::VolumeOperationKind::capture;
+    if (is_reported && !channel.is_shut_down()) report();
     channel.end(std::move(result));
   });
   return wire::AdminBody(wire::Done{});

@@ -8,6 +8,8 @@
 
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/files/disk_use.hpp"
+#include "agentlib/files/file_access.hpp"
+#include "agentlib/files/host_file.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/storage/identity_files.hpp"
 #include "agentlib/storage/staging.hpp"
@@ -52,6 +54,7 @@ VolumeProcedure::VolumeProcedure(wire::StartVolumeOperation request, OperationCh
 }
 
 Result<void> VolumeProcedure::run() {
+  if (is_sandbox_backup(request_)) return back_up_sandbox();
   Result<void> result = check_roles();
   switch (request_.kind) {
     case VolumeOperationKind::copy: result = copy(); break;
@@ -100,6 +103,18 @@ Result<void> VolumeProcedure::back_up() {
     if (done) done = send_archive((uses_snapshots ? staging_ : directory_) + "/" + volume);
   }
   return done;
+}
+
+Result<void> VolumeProcedure::back_up_sandbox() {
+  const std::string sandbox =
+      sandbox_directory(options_.agent_directory, {request_.framework, request_.task});
+  // A link in the sandbox must not lead the archive out of it.
+  const auto path = with_file_access(
+      [&] { return find_allowed(sandbox + "/" + request_.parts.front().target, {sandbox}); });
+  if (!path) return path.error();
+  if (auto done = channel_.reach(VolumePhase::prepared); !done) return done;
+  channel_.report(VolumePhase::captured);
+  return send_archive(*path);
 }
 
 Result<void> VolumeProcedure::restore() {

@@ -44,6 +44,12 @@ struct ProcedureOptions {
   ClaimSpace claim{};  // Empty: no limit applies.
 };
 
+// A `backup` that names a task archives the directory `target` of its sandbox, instead of a volume.
+// The task must have ended.
+inline bool is_sandbox_backup(const wire::StartVolumeOperation& request) {
+  return request.kind == wire::VolumeOperationKind::backup && !request.task.empty();
+}
+
 class VolumeProcedure {
  public:
   // The request must be valid. The channel must outlive this object.
@@ -62,6 +68,7 @@ class VolumeProcedure {
 
   Result<void> copy();
   Result<void> back_up();
+  Result<void> back_up_sandbox();
   Result<void> restore();
   Result<void> restore_dump();
   // These three are in volume_transfer.cpp.

@@ -1,10 +1,7 @@
 #include "client/teams/mounts/local_paths.hpp"
 
-#include <sys/stat.h>
-
 #include <algorithm>
 #include <cerrno>
-#include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <map>
@@ -178,62 +175,6 @@ Result<std::string> ScratchDirectory::new_path() {
     path_ = path;
   }
   return path_ + "/" + std::to_string(++count_);
-}
-
-Result<void> collect_written_files(const std::string& copy, const VolumeMount& mount,
-                                   const std::vector<VolumeMount>& all_mounts,
-                                   const std::string& local, WallTime launched_at,
-                                   WrittenFiles& written) {
-  std::vector<std::string> inner_targets;
-  for (const VolumeMount& other : all_mounts) {
-    if (other.target.size() > mount.target.size()) inner_targets.push_back(other.target);
-  }
-  const auto entries = entries_below(copy);
-  if (!entries) return entries.error();
-  const auto launch = std::chrono::floor<std::chrono::seconds>(launched_at.time_since_epoch());
-  for (const std::string& entry : *entries) {
-    if (agentlib::is_within_paths(std::filesystem::path(mount.target) / entry, inner_targets))
-      continue;
-    const std::string path = copy + "/" + entry;
-    const std::string contents = contents_of_entry(path);
-    struct stat info {};
-    if (contents.empty() || ::lstat(path.c_str(), &info) != 0)
-      return Error{Errc::failed, "cannot read " + entry};
-    // An uploaded file has its earlier time, so the local one may replace it.
-    const std::string own = local.empty() ? "" : contents_of_entry(local + "/" + entry);
-    if (own == contents || (!own.empty() && info.st_mtime < launch.count())) continue;
-    if (contents_of_entry(written.emplace(entry, path).first->second) != contents)
-      return Error{Errc::conflict, "another task has written a different " + entry};
-  }
-  return {};
-}
-
-Result<void> merge_written_files(const std::string& local, const WrittenFiles& written,
-                                 const std::string& merged) {
-  namespace fs = std::filesystem;
-  WrittenFiles all = written;
-  if (!local.empty()) {
-    const auto entries = entries_below(local);
-    if (!entries) return entries.error();
-    for (const std::string& entry : *entries) all.emplace(entry, local + "/" + entry);
-  }
-  std::error_code error;
-  fs::create_directory(merged, error);
-  std::set<fs::path> directories{fs::path()};
-  for (const auto& [entry, source] : all) {
-    const fs::path target = fs::path(merged) / entry;
-    // A link of a task must not lead a copy out of the directory.
-    if (!directories.contains(fs::path(entry).parent_path()))
-      return Error{Errc::conflict, "the directory of " + entry + " was replaced"};
-    if (!error && fs::is_directory(fs::symlink_status(source, error))) {
-      fs::create_directory(target, source, error);
-      directories.insert(entry);
-    } else if (!error) {
-      fs::copy(source, target, fs::copy_options::copy_symlinks, error);
-    }
-    if (error) return agentlib::system_error("copy " + entry, error.value());
-  }
-  return {};
 }
 
 std::string relative_mount_path(const std::string& path, const std::string& directory) {

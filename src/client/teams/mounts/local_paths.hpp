@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstddef>
-#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -44,17 +43,6 @@ class ScratchDirectory {
   std::string path_;
   std::size_t count_ = 0;
 };
-
-using WrittenFiles = std::map<std::string, std::string>;  // Saved copies, by relative path.
-
-// `copy` has what a task sees at `mount`. Adds its files that `local` lacks, and those that the
-// task has changed since `launched_at`. Fails if another task has written one of them differently.
-Result<void> collect_written_files(const std::string& copy, const VolumeMount& mount,
-                                   const std::vector<VolumeMount>& all_mounts,
-                                   const std::string& local, WallTime launched_at, WrittenFiles&);
-// Creates the directory `merged` from the files of `local`, which may be empty, and the written.
-Result<void> merge_written_files(const std::string& local, const WrittenFiles&,
-                                 const std::string& merged);
 
 // Returns "./data" or "../data".
 std::string relative_mount_path(const std::string& path, const std::string& directory);

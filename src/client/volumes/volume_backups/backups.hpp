@@ -42,6 +42,8 @@ struct CopyRequest {
   Part to;
   bool is_in_use = false;  // Tasks use `from`.
   bool replaces = false;   // `to` may exist, and its tasks are stopped.
+  // If `from` names a task, which must have ended, this directory of its sandbox is the source.
+  std::string directory{};
 };
 Result<void> copy_volume(Agents&, const CopyRequest&);
 

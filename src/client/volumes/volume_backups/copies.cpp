@@ -26,7 +26,7 @@ Result<void> copy_volume(Agents& agents, const CopyRequest& request) {
   using Kind = wire::VolumeOperationKind;
   using Phase = wire::VolumePhase;
   const Part& from = request.from;
-  const bool is_local = from.agent.id == request.to.agent.id;
+  const bool is_local = from.agent.id == request.to.agent.id && from.task.empty();
   const wire::VolumePart part =
       is_local ? wire::VolumePart{.volume = from.name, .target = request.to.name}
                : wire::VolumePart{
@@ -39,7 +39,7 @@ Result<void> copy_volume(Agents& agents, const CopyRequest& request) {
   if (!is_local) {
     const auto source =
         agents.start(from, {.kind = request.is_in_use ? Kind::snapshot_backup : Kind::backup,
-                            .parts = {{.volume = from.name}}});
+                            .parts = {{.volume = from.name, .target = request.directory}}});
     if (!source) return source.error();
     Result<void> done = advance(**source, {Phase::prepared, Phase::captured});
     if (done && !(*target)->is_staged()) done = advance(**target, {Phase::frozen});
