@@ -59,6 +59,7 @@ constexpr ClusterCheck cluster_checks[] = {
     {"the waiting jobs", check_long_waits},
     {"the schedules", check_failing_schedules},
     {"the ingresses", check_ingresses},
+    {"the ports of services", check_ports_of_old_services},
     {"the teams", check_team_removals},
 };
 
