@@ -134,7 +134,9 @@ class ServicesTest(ChangesTest):
     def test_targets_of_volumes_without_an_image(self):
         def check(target, **more):
             return program("submit", "--check", "-", input=service("db", volumes=["data:" + target], **more))
-        self.assertRegex(check("/var/lib/db").stderr, r"warning: no volume is mounted at /var/lib/db.*`image`")
+        for done in (check("/var/lib/db"), self.cluster("run", "--volume", "data:/var/lib/db", "--", "true")):
+            self.assertRegex(done.stderr, r"write \./var/lib/db .*`image`")
+            self.assertNotEqual(done.returncode, 0)
         for done in (check("db"), check("./var/db:1GiB"), check("/var/lib/db", image="postgres")):
             self.assertEqual((done.returncode, done.stderr), (0, ""))
         for done in (check("../db"), check("10GiB"), check("ro"), check("db", image="postgres")):

@@ -108,7 +108,11 @@ void add_settings(CliCommand command, std::vector<SettingOption>& given) {
   }
 }
 
-std::vector<SettingOption> options_of_settings(const TaskSettings& settings) {
+std::vector<SettingOption> options_of_settings(TaskSettings settings) {
+  for (VolumeMount& volume : settings.volumes) {
+    // Without an image, the stored target "/data" is written as "./data".
+    if (settings.image.empty()) volume.target.insert(0, 1, '.');
+  }
   std::vector<SettingOption> options;
   const Json all = parse_json(to_json(settings));
   for (const auto& one : all.items())
@@ -119,7 +123,6 @@ std::vector<SettingOption> options_of_settings(const TaskSettings& settings) {
 Result<TaskSettings> settings_of(const std::vector<SettingOption>& options) {
   auto parsed = parse_setting_options(options);
   if (!parsed) return std::move(parsed).error();
-  for (const std::string& warning : parsed->warnings) complain(warning);
   return std::move(parsed->task);
 }
 

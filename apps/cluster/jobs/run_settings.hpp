@@ -24,7 +24,7 @@ struct SettingOption {
 void add_settings(CliCommand, std::vector<SettingOption>& given);
 
 // Returns options that result in these settings.
-std::vector<SettingOption> options_of_settings(const TaskSettings&);
+std::vector<SettingOption> options_of_settings(TaskSettings);
 
 // An error begins with the option that caused it. Each function leaves out what belongs to the
 // other.

@@ -499,12 +499,11 @@ class JobReader : public TomlReader {
       if (is_in_project_ && !read.settings.allow_from.empty())
         read.settings.network.mode = NetworkMode::cluster;
     }
-    for (const std::string& warning : resolve_volume_targets(read.settings)) {
-      warnings_.push_back(error_at(table.get("volumes")->source().begin, warning).context);
-    }
+    const std::string misplaced = resolve_volume_targets(read.settings);
     std::string problem = read.problem;
     if (!problem.empty() && !read.place.empty()) problem = read.place + ": " + problem;
     if (problem.empty()) problem = problem_before_admission(read.settings, names_mode);
+    if (problem.empty()) problem = misplaced;
     if (!problem.empty()) {
       const toml::node& own = value_at(table, problem);
       refuse(&own == &table && root_ != nullptr ? value_at(*root_, problem) : own, problem);

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "api/jobfile/volume_targets.hpp"
 #include "api/model/paused_schedule.hpp"
 #include "base/task/usual_resources.hpp"
 #include "base/text/json_text.hpp"
@@ -142,7 +143,7 @@ Table stage_table(const JobSpec& job, const StageSpec& stage, bool is_alone) {
   if (stage.attempts_max != usual.attempts_max) table["attempts"] = stage.attempts_max;
   if (stage.kill_grace != usual.kill_grace) table["kill_grace"] = to_text(stage.kill_grace);
   if (!stage.command.environment.empty()) table["env"] = stage.command.environment;
-  add_fields(to_json(stage.settings), table);
+  add_fields(to_json(with_written_targets(stage.settings)), table);
   // Without a mode, named ports would mean a network of its own.
   const bool is_default = job.project.empty() || job.project == default_project;
   const bool is_listed =

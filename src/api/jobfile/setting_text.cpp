@@ -89,10 +89,10 @@ Result<ParsedSettings> parse_setting_texts(const std::vector<SettingText>& texts
   }
   const bool names_mode = task.contains("network") && task["network"].contains("mode");
   if (!names_mode) jobfile::choose_network(parsed.task);
-  parsed.warnings = jobfile::resolve_volume_targets(parsed.task);
-  if (auto problem = jobfile::problem_before_admission(parsed.task, names_mode); !problem.empty()) {
-    return Error{Errc::invalid_argument, std::move(problem)};
-  }
+  const std::string misplaced = jobfile::resolve_volume_targets(parsed.task);
+  std::string problem = jobfile::problem_before_admission(parsed.task, names_mode);
+  if (problem.empty()) problem = misplaced;
+  if (!problem.empty()) return Error{Errc::invalid_argument, std::move(problem)};
   return parsed;
 }
 

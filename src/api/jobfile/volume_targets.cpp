@@ -7,21 +7,28 @@
 #include "base/field_json.hpp"
 
 namespace cluster::jobfile {
+namespace {
 
-std::vector<std::string> resolve_volume_targets(TaskSettings& settings) {
-  std::vector<std::string> warnings;
-  if (!settings.image.empty()) return warnings;
-  const bool has_image =
-      std::ranges::any_of(settings.containers, [](const auto& one) { return !one.image.empty(); });
+// True if the absolute target is where the task finds the files.
+bool is_mounted_at_target(const TaskSettings& settings, const VolumeMount& volume) {
+  const auto has_image = [](const auto& one) { return !one.image.empty(); };
+  return has_image(settings) || std::ranges::any_of(settings.containers, has_image) ||
+         (volume.kind == VolumeKind::host && volume.source == volume.target);
+}
+
+}  // namespace
+
+std::string resolve_volume_targets(TaskSettings& settings) {
+  std::string problem;
+  if (!settings.image.empty()) return problem;
   for (VolumeMount& volume : settings.volumes) {
     std::string& target = volume.target;
     if (target.starts_with('/')) {
-      if (has_image || (volume.kind == VolumeKind::host && volume.source == target)) continue;
-      warnings.push_back(
-          fmt::format("warning: no volume is mounted at {0}: a task without an image finds it at "
-                      ".{0} in its sandbox. Use that relative path as the target and in the "
-                      "program, or set `image` to mount it at {0}",
-                      target));
+      if (!problem.empty() || is_mounted_at_target(settings, volume)) continue;
+      problem = fmt::format(
+          "volumes[{1}].target is {0}, but a task without an image has its volumes in its "
+          "sandbox; write .{0} there and in the program, or set `image`",
+          target, &volume - settings.volumes.data());
       continue;
     }
     // In "data:10GiB" and "data:ro" the target was forgotten, so they remain errors.
@@ -31,7 +38,15 @@ std::vector<std::string> resolve_volume_targets(TaskSettings& settings) {
       continue;
     target.replace(0, target.starts_with("./") ? 2 : 0, "/");
   }
-  return warnings;
+  return problem;
+}
+
+TaskSettings with_written_targets(TaskSettings settings) {
+  for (VolumeMount& volume : settings.volumes) {
+    if (volume.target.starts_with('/') && !is_mounted_at_target(settings, volume))
+      volume.target.insert(0, 1, '.');
+  }
+  return settings;
 }
 
 }  // namespace cluster::jobfile

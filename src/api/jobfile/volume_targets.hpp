@@ -2,14 +2,16 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "cluster/task_settings.hpp"
 
 namespace cluster::jobfile {
 
 // For such a task, rewrites the targets "data" and "./data" to the stored form "/data". Returns a
-// warning for each absolute target, because nothing is mounted at that path.
-std::vector<std::string> resolve_volume_targets(TaskSettings&);
+// problem if a target was absolute, because nothing is mounted at that path. Only callers that read
+// a user's text report it.
+std::string resolve_volume_targets(TaskSettings&);
+// Returns the settings with the targets that a user would write.
+TaskSettings with_written_targets(TaskSettings);
 
 }  // namespace cluster::jobfile

@@ -228,7 +228,7 @@ TEST_CASE("durations and sizes may be written as people type them", "[jobfile][j
   const auto job = parse_job(
       "shell = 'x'\nmem = '512M'\ndisk = '1.5 GiB'\ntime_max = '1h30m'\nkill_grace = '1 min'\n"
       "limits = { fsize = '1GiB' }\n"
-      "volumes = [{ kind = 'tmpfs', target = '/t', size_max = '64MiB' }]",
+      "volumes = [{ kind = 'tmpfs', target = 't', size_max = '64MiB' }]",
       "job.toml");
 
   INFO((job ? "" : job.error().context));
@@ -242,7 +242,7 @@ TEST_CASE("durations and sizes may be written as people type them", "[jobfile][j
 }
 
 TEST_CASE("the size of a volume counts towards the disk of its task", "[jobfile][job_file]") {
-  const std::string volumes = "shell = 'x'\nvolumes = ['data:/data:10GiB']\n";
+  const std::string volumes = "shell = 'x'\nvolumes = ['data:data:10GiB']\n";
   const auto job = parse_job(volumes, "job.toml");
   INFO((job ? "" : job.error().context));
   REQUIRE(job);
@@ -327,7 +327,7 @@ TEST_CASE("what an ordered service cannot have is refused", "[jobfile][job_file]
   CHECK(ordered->job.stages.front().settings.ordered);
   CHECK(patience_for_volumes(ordered->service) == std::chrono::minutes(30));
   CHECK(refusal_of(db + "volume_lost = '30m'").starts_with("job.toml:4:15: volume_lost is set"));
-  CHECK(refusal_of(db + "ordered = true\nvolumes = ['a.b:/data']")
+  CHECK(refusal_of(db + "ordered = true\nvolumes = ['a.b:data']")
             .starts_with("job.toml:5:11: volumes has \"a.b\""));
   CHECK(refusal_of("shell = 'x'\nordered = true").find("only for kind") != std::string::npos);
 }
@@ -385,6 +385,19 @@ TEST_CASE("a job that makes no sense is refused", "[jobfile][job_file]") {
         std::string::npos);
   CHECK(refusal_of("cpus = 1\nresources = 'cpus:2'\nshell = 'a'").find("twice") !=
         std::string::npos);
+}
+
+TEST_CASE("a task without an image has only relative targets, also in its printed file",
+          "[jobfile][job_file]") {
+  CHECK(refusal_of("shell = 'x'\nvolumes = ['data:/data']").find("write ./data") !=
+        std::string::npos);
+  const auto job = parse_job("shell = 'x'\nvolumes = ['data:data', '/srv:/srv']", "job.toml");
+  REQUIRE(job);
+
+  const auto again = parse_job(job->to_toml(), "job.toml");
+
+  REQUIRE(again);
+  CHECK(again->stages.front().settings.volumes == job->stages.front().settings.volumes);
 }
 
 TEST_CASE("the settings of tasks are keys of their stage", "[jobfile][job_file]") {
