@@ -98,7 +98,7 @@ class PodTest(ClusterTest):
         self.assertEqual(["row", "7:2000:640", "8:2000:644", "2000:2777"], self.output("group~pod"))
 
     def test_a_claim_that_no_file_defines_must_have_its_volume(self) -> None:
-        reader = job("pod", self.script("main", "cat /v/f; touch /v/new", mount("claim", "/v")), volumes=[CLAIM])
+        reader = job("pod", self.script("main", "echo new >>/v/f; cat /v/f", mount("claim", "/v")), volumes=[CLAIM])
         ordered = workload("StatefulSet", "db", self.script("main", "exec sleep 999", mount("claim", "/v")),
                            {"serviceName": "db", "volumeClaimTemplates": [{"metadata": {"name": "own"}}]},
                            volumes=[CLAIM])
@@ -107,10 +107,14 @@ class PodTest(ClusterTest):
             self.assertEqual(1, refused.returncode)
             self.assertIn("`cluster run --project given --volume data:/v true`", refused.stderr)
 
-        self.cluster("run", "--project", "given", "--volume", "data:v", "sh", "-c", "echo row >v/f", check=True)
-        self.deploy("given", reader, defines_claims=False)
+        self.cluster("run", "--project", "given", "--volume", "data:/v", "true", check=True)
+        self.cluster("projects", "create", "filled", check=True)
+        self.cluster("run", "--project", "filled", "--image", self.image, "--volume", "data:/v",
+                     "sh", "-c", "echo old >/v/f", check=True)
 
-        self.assertEqual(["row"], self.output("given~pod"))
+        for project, rows in (("given", ["new"]), ("filled", ["old", "new"])):
+            self.deploy(project, reader, defines_claims=False)
+            self.assertEqual(rows, self.output(project + "~pod"))
 
     def test_a_job_does_not_run_again_when_the_definition_of_its_claim_leaves_the_files(self) -> None:
         counter = job("pod", self.script("main", "echo row >>/v/f; cat /v/f", mount("claim", "/v")), volumes=[CLAIM])

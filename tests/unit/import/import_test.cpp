@@ -157,7 +157,7 @@ TEST_CASE("a loss in files of Marathon, Chronos, Aurora or ECS is an error if it
        app(R"("env": {"KEY": {"secret": "missing"}})"),
        app(R"("executor": "/bin/own")"),
        std::string(R"({"id": "a", "volumes": [{"name": "v", "persistent": {"size": 1}}],
-               "containers": [{"name": "b", "exec": {"command": {"shell": "x"}}}]})"),
+               "containers": [{"name": "b", "image": {"id": "i"}, "resources": {"mem": 8}}]})"),
        chronos(R"("schedule": "R//PT1H")"),
        chronos(R"("schedule": "R/2026-01-01T02:00:00Z/daily")"),
        chronos(R"("async": true)"),
@@ -247,7 +247,7 @@ TEST_CASE("each container of a pod of Marathon has its own mounts, secrets and u
     "secrets": {"s": {"source": "key"}}, "volumes": [{"name": "v", "host": "/srv"}], "containers": [
       {"name": "a", "image": {"id": "a"}, "user": "root", "environment": {"KEY": {"secret": "s"}},
        "volumeMounts": [{"name": "v", "mountPath": "/v"}]},
-      {"name": "b", "image": {"id": "b"},
+      {"name": "b", "image": {"id": "b"}, "resources": {"mem": 8},
        "volumeMounts": [{"name": "v", "mountPath": "in", "readOnly": true}]}]})json");
   const TaskSettings& settings = pod.only().settings;
   CHECK(settings.volumes ==
