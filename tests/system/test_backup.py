@@ -392,7 +392,8 @@ class BackupTest(unittest.TestCase):
             os.utime(file, (day * 86400, day * 86400))
         fault.write_text("b")
         library = Path(os.environ["CLUSTER_SYNC_FAULT"])
-        with mock.patch.dict(os.environ, LD_PRELOAD=library.name, LD_LIBRARY_PATH=str(library.parent), SYNC_FAULT=str(fault)):
+        with mock.patch.dict(os.environ, LD_PRELOAD=library.name, LD_LIBRARY_PATH=str(library.parent), SYNC_FAULT=str(fault),
+                             ASAN_OPTIONS="verify_asan_link_order=0"):
             master.start()
         ask(endpoint, "status", "--wait", f"{60 * SLOWNESS:.0f}s")
         until(lambda: "Input/output error" in ask(endpoint, "backup-schedule")["problem"], 60, "the backup fails")
