@@ -127,7 +127,7 @@ class ImageServicesTest(ImageServicesCase):
     def test_a_volume_that_the_deployment_could_not_look_up_is_added_before_the_first_start(self):
         image = self.image("late", "/store")
         manifest = self.registry.contents.pop("late")
-        self.deploy_job("late", image=image, image_volumes=True, **{"deployment.failures_max": 100})
+        self.deploy_job("late", "--force", image=image, image_volumes=True, **{"deployment.failures_max": 100})
 
         self.registry.contents["late"] = manifest
 
