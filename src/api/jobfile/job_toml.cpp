@@ -143,7 +143,7 @@ Table stage_table(const JobSpec& job, const StageSpec& stage, bool is_alone) {
   if (stage.attempts_max != usual.attempts_max) table["attempts"] = stage.attempts_max;
   if (stage.kill_grace != usual.kill_grace) table["kill_grace"] = to_text(stage.kill_grace);
   if (!stage.command.environment.empty()) table["env"] = stage.command.environment;
-  add_fields(to_json(with_written_targets(stage.settings)), table);
+  add_fields(to_json(stage.settings), table);
   // Without a mode, named ports would mean a network of its own.
   const bool is_default = job.project.empty() || job.project == default_project;
   const bool is_listed =
@@ -188,7 +188,10 @@ Table job_table(const JobSpec& job, const ServiceSettings& settings,
 std::string job_toml(const JobSpec& job, const ServiceSettings& settings,
                      const ScheduleSettings& schedule) {
   std::string out;
-  write_table(job_table(job, settings, schedule), "", out);
+  JobSpec written = job;
+  for (StageSpec& stage : written.stages)
+    stage.settings = with_written_targets(std::move(stage.settings));
+  write_table(job_table(written, settings, schedule), "", out);
   return out;
 }
 
