@@ -210,24 +210,14 @@ class AgentApi(team_cluster.TeamTest):
         self.assertIn(base64.b64encode(b"of alice\n").decode(),
                       self.call(self.alice, "ATTACH_CONTAINER_OUTPUT", container_id={"value": ended})[1])
 
-    def start_task(self, name: str, shell: str, **more: object) -> dict[str, str]:
+    def start_task(self, name: str, shell: str) -> dict[str, str]:
         """Returns the executor of a job of the admin, once it runs."""
-        spec = {"name": name, "cpus": 0.1, "mem": 64, "kill_grace": "0s", "shell": shell, **more}
+        spec = {"name": name, "cpus": 0.1, "mem": 64, "kill_grace": "0s", "shell": shell}
         job = self.admin("submit", "-", input=json.dumps(spec)).stdout.strip()
         self.addCleanup(self.admin, "kill", "--wait", job)
         until(lambda: "ready" in self.admin("logs", job, "-n", "1", check=False).stdout, 60, "it runs")
         state = json.loads(self.ask(self.admin.token, "/state")[1])
         return next(one for framework in state["frameworks"] for one in framework["executors"] if job in one["directory"])
-
-    def test_values_and_arguments_need_the_right_exec(self) -> None:
-        guest = self.invite("guest", "viewer")
-        self.start_task("private", "echo ready; exec sleep 600 # hunter2", env={"A": "hunter2"})
-        calls = [{"type": kind} for kind in ("GET_STATE", "GET_TASKS", "GET_EXECUTORS")]
-        for path, body in ("/state", None), ("/tasks", None), ("/frameworks", None), *(("/api/v1", one) for one in calls):
-            status, text = guest.http(path, body)
-            self.assertEqual((status, "hunter2" in text), (200, False), text)
-        for status, text in *(self.ask(guest.token, path) for path in LISTS), *(self.call(guest, kind) for kind in LIST_CALLS):
-            self.assertEqual((status, "private" in text, "hunter2" in text), (200, True, False), text)
 
     def test_a_download_breaks_off_if_its_file_vanishes(self) -> None:
         file = self.start_task("large", "truncate -s 500M file; echo ready; exec sleep 600")["directory"] + "/file"

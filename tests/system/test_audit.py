@@ -74,10 +74,10 @@ class AuditTest(team_cluster.TeamTest):
         self.addCleanup(self.alice, "kill", waiting)
         task = self.alice.json("job", ended)["failed_tasks"][0]["task"]
         private = [("job", ended, "--json"), ("job", ended, "--file"), ("tasks", "--job", ended, "--json"),
-                   ("tasks", "--job", waiting, "--json"), ("task", task, "--json"), ("why", task),
+                   ("tasks", "--job", waiting, "--json"), ("task", task, "--json"), ("why", task), ("why", ended),
                    ("task", f"{waiting}.main.0.1", "--json"), API + f"jobs/{ended}", API + "tasks",
                    API + f"tasks/jobs/{task}"]
-        public = [("jobs", "--json"), ("why", ended), ("events", "--job", ended, "--json"), API + "overview"]
+        public = [("jobs", "--json"), ("events", "--job", ended, "--json"), API + "overview"]
         for user in self.alice, ivy:
             for route in private + public:
                 with self.subTest(user=user.name, route=route):

@@ -53,11 +53,12 @@ class ContainerTest(DockerApiTest):
         path = self.start(self.create("exec sleep 600 # hunter2", Env=["A=hunter2"],
                                       Healthcheck={"Test": ["CMD", "echo", "hunter2"], "Interval": 3600 * 10**9}))
         run = self.call("POST", path + "/exec", {"Cmd": ["echo", "hunter2"]}, 201)["Id"]
-        for route in path + "/json", "/containers/json", "/system/df", f"/exec/{run}/json":
+        for route in path + "/json", "/containers/json", "/system/df":
             self.assertIn("hunter2", str(self.call("GET", route)), route)
             status, answer = self.api.request("GET", route, token=token)
             self.assertEqual((status, "hunter2" in str(answer)), (200, False), (route, answer))
-        self.assertEqual(self.api.request("GET", path + "/top", token=token)[0], 403)
+        for route in path + "/top", f"/exec/{run}/json":
+            self.assertEqual(self.api.request("GET", route, token=token)[0], 403, route)
         self.execute(path, "true hunter2")
         status, events = self.api.request("GET", f"/events?since=1&until={time.time():.3f}", token=token)
         self.assertEqual((status, "start" in str(events), "hunter2" in str(events)), (200, True, False), events)

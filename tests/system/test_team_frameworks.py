@@ -69,6 +69,30 @@ class TeamFrameworkTest(team_cluster.TeamTest):
         self.assertEqual(status_of(bob, "/teardown", f"frameworkId={framework.id}"), 200)
         self.assertEqual(self.roles(bob), {})
 
+    def test_values_and_arguments_need_the_right_exec(self) -> None:
+        guest = self.invite("guest", "viewer")
+        stream = EventStream(self, send(guest, "/api/v1", {"type": "SUBSCRIBE"}))
+        framework = Framework(self, self.bob)
+        variables = {"variables": [{"name": "A", "value": "hunter2"}]}
+        self.assert_runs(framework.launch("private", "exec sleep 600 # hunter2", environment=variables))
+        executor = {"executor_id": {"value": "own"}, "command": {"value": "exec sleep 600 # hunter2", "environment": variables},
+                    "resources": [scalar("cpus", 0.1), scalar("mem", 32)]}
+        offer = framework.offer()
+        task = {"name": "inner", "task_id": {"value": "inner"}, "agent_id": offer["agent_id"], "executor": executor,
+                "resources": executor["resources"]}
+        framework.call("ACCEPT", offer_ids=[offer["id"]], operations=[{"type": "LAUNCH", "launch": {"task_infos": [task]}}])
+        agent = f"https://{team_cluster.ADDRESS}:5051"
+        until(lambda: "(hidden)" in guest.http("/api/v1", {"type": "GET_EXECUTORS"}, agent)[1], 30, "the executor runs")
+        until(lambda: "inner" in str(stream.seen), 30, "the task is announced")
+
+        self.assertNotIn("hunter2", str(stream.seen))
+        for route in ("/state",), ("/frameworks",), ("/api/v1", {"type": "GET_STATE"}), ("/api/v1", {"type": "GET_EXECUTORS"}):
+            self.assertIn("hunter2", self.bob.http(*route)[1], route)
+            for url in team_cluster.URL, agent:
+                if (route[0], url) != ("/frameworks", agent):
+                    text = guest.http(*route, url=url)[1]
+                    self.assertEqual(("hunter2" in text, "(hidden)" in text), (False, True), (url, route, text))
+
     def test_frameworks_keep_their_team_and_their_names_for_roles(self):
         cases = [(self.bob, ["*"]), (self.dave, ["*"]), (self.alice, ["*", "team-a"])]
         ids = []

@@ -57,7 +57,7 @@ class UsageAndLogsTest(ClusterTest):
         self.assertEqual(self.lines("web", "--stdout"), ["fine"] * 3)
         self.assertEqual(self.cluster("logs", "web", "--stderr", "-n", "1").stdout, "[web.1.main.0.2] timeout 0.2\n")
 
-        self.cluster("run", "--volume", "seen:v", "--set", 'placement=["hostname == agent-1"]', "--", "true", check=True)
+        self.cluster("run", "--volume", "seen:v", "--set", 'placement=["hostname is agent-1"]', "--", "true", check=True)
         self.hidden.send_signal(signal.SIGSTOP)
         try:
             usage = self.terminal("usage", "web")

@@ -14,7 +14,8 @@ const std::string& Reading::page(const std::string& name,
 
 void ClusterReader::read(registry::CallerRights rights, Use use) {
   const bool sees_all = rights.allows(Right::view, {});
-  if (sees_all) rights = registry::CallerRights::everything();
+  // These callers share their pages, which have the values of variables and arguments.
+  if (sees_all && rights.allows(Right::exec, {})) rights = registry::CallerRights::everything();
   auto audience = std::ranges::find_if(waiting_, [&](const Audience& one) {
     return one.rights.has_same_grants(rights) &&
            one.rights.caller().workload == rights.caller().workload;
