@@ -29,6 +29,8 @@ Simulation::Simulation(const ClusterView& view, const master::LiveView& live, Wa
 
 Simulation::Simulation(ClusterState state, const master::LiveView& live, WallTime now)
     : state_(std::move(state)), position_(state_.applied()), wall_(now) {
+  // A new cluster's state has no time yet, and an instance that retires at 0 would stay wanted.
+  if (wall_ == WallTime()) wall_ += WallTime::duration(1);
   allocator_.add_framework(jobs_framework(), "*");
   allocator_.suppress(jobs_framework());
   for (const auto& [name, role] : state_.roles()) master::pass_role(allocator_, state_, name);
