@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "api/model/colocation.hpp"
+#include "api/model/job.hpp"
 #include "api/model/service_volumes.hpp"
 #include "client/applications/application_run.hpp"
 #include "client/migration/cluster_site.hpp"
@@ -126,6 +127,7 @@ struct WrittenCopies {
   std::vector<TaskInfo> open{};    // These tasks have not ended.
   std::optional<TaskInfo> last{};  // It is open, or else it was the last one to end.
   std::string digest{};            // The upload with which that task has begun.
+  std::string role{};              // The masters store it under this role.
 };
 
 Result<WrittenCopies> find_written_copies(ApplicationRun& run, const DirectoryVolume& volume) {
@@ -151,6 +153,7 @@ Result<WrittenCopies> find_written_copies(ApplicationRun& run, const DirectoryVo
       if (copies.last && rank(task) < rank(*copies.last)) continue;
       copies.last = task;
       copies.digest = upload == deployed->uploads.end() ? "" : upload->digest;
+      copies.role = role_of(*run.deployed_spec(job->spec.name));
     }
   }
   return copies;
@@ -161,7 +164,7 @@ Result<WrittenCopies> find_written_copies(ApplicationRun& run, const DirectoryVo
 bool has_same_upload(ApplicationRun& run, const WrittenCopies& copies, const Upload& packed,
                      const std::string& digest_of_files) {
   if (packed.digest == copies.digest) return true;
-  const auto stream = read_upload(run.call, run.spec.project, copies.last->role, copies.digest);
+  const auto stream = read_upload(run.call, run.spec.project, copies.role, copies.digest);
   const auto place = run.scratch->new_path();
   if (!stream || !place || !transfers::write_export(*place, {}, {{"files", *stream}})) return false;
   const auto digest = transfers::digest_of_directory(*place + "/files");
