@@ -207,11 +207,18 @@ class DrainTest(VolumeTest):
         self.await_text("its volume tally is on agent " + first["agent"], "why", elsewhere)
         self.assertEqual(self.states("tally"), ["needed"])
         self.run_ok("kill", elsewhere)
+        self.run_ok("agents", "reactivate", first["agent"])
+        until(lambda: self.cluster.job(waiting)["state"] == "succeeded", 30, "the batch has run")
+        self.run_ok("agents", "deactivate", first["agent"])
         self.deploy("heir", "cpus = 0.1", "tally:data", options=())
         self.addCleanup(self.remove, "heir")
         self.await_text("which has its volume tally", "why", "heir")
         self.run_ok("agents", "reactivate", first["agent"])
         self.await_starts("heir", 3)
+
+        rival = self.run_ok("submit", job("echo >> data/starts")).strip()
+        self.addCleanup(self.run_ok, "kill", rival)
+        self.await_text("service heir writes to its volume tally", "why", rival)
 
 
 class AbsentAgentTest(VolumeTest):

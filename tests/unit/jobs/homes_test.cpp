@@ -51,7 +51,8 @@ struct HomeWorld : JobWorld {
   Places place_on(const std::vector<std::string>& agents) {
     for (const char* agent : {"a1", "a2"}) {
       const bool has_room = std::ranges::find(agents, agent) != agents.end();
-      set_free(agent, has_room ? amount(all_of_agent) : amount("cpus:1"), {"volumes"});
+      set_free(agent, has_room ? amount(all_of_agent) : amount("cpus:1"),
+               {"volumes", "volumes.shared"});
     }
     pass(std::chrono::seconds(11));  // Nothing rests longer, or waits for a better agent.
     place();
