@@ -105,7 +105,7 @@ class PodTest(ClusterTest):
         for one in (reader, ordered):
             refused = self.deploy("given", one, check=False, defines_claims=False)
             self.assertEqual(1, refused.returncode)
-            self.assertIn("`cluster run --project given --volume data:/v true`", refused.stderr)
+            self.assertIn("`cluster run --project given --volume data:v true`", refused.stderr)
 
         self.cluster("run", "--project", "given", "--volume", "data:/v", "true", check=True)
         self.cluster("projects", "create", "filled", check=True)

@@ -97,7 +97,7 @@ void tell_no_memory(const std::string& place, Findings& findings) {
 void tell_required_volume(const std::string& volume, const std::string& place, Findings& findings) {
   findings.push_back({place, "needs the existing volume " + volume +
                                  "; restore a backup, or create it with `cluster run --volume " +
-                                 volume + ":/v true` in the job's project"});
+                                 volume + ":v true` in the job's project"});
 }
 
 void suspend(StageSpec& stage, const std::string& place, Findings& findings) {

@@ -350,7 +350,7 @@ TEST_CASE("the volume of a claim must exist unless the files ask for a new one",
                  "volumeMounts: [{name: v, mountPath: /v}]") +
         others);
     const VolumeMount& mount = web.only().settings.volumes.at(0);
-    CHECK(web.says("cluster run --volume data:/v true") == mount.must_exist);
+    CHECK(web.says("cluster run --volume data:v true") == mount.must_exist);
     return mount.must_exist;
   };
   CHECK(must_exist(""));

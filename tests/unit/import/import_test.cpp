@@ -219,7 +219,7 @@ TEST_CASE("volumes that Nomad or ECS would not create must exist", "[import]") {
   REQUIRE(mount != mounts.end());
   CHECK(mount->must_exist);
   CHECK(mount->read_only);
-  CHECK(nomad.says("cluster run --volume data:/v true"));
+  CHECK(nomad.says("cluster run --volume data:v true"));
 
   const auto must_exist_in_ecs = [](const std::string& more) {
     return convert(R"({"family": "a", "containerDefinitions": [{"name": "b", "image": "i",
