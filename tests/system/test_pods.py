@@ -107,7 +107,7 @@ class PodTest(ClusterTest):
             self.assertEqual(1, refused.returncode)
             self.assertIn("`cluster run --project given --volume data:v true`", refused.stderr)
 
-        self.cluster("run", "--project", "given", "--volume", "data:/v", "true", check=True)
+        self.cluster("run", "--project", "given", "--volume", "data:v", "true", check=True)
         self.cluster("projects", "create", "filled", check=True)
         self.cluster("run", "--project", "filled", "--image", self.image, "--volume", "data:/v",
                      "sh", "-c", "echo old >/v/f", check=True)
