@@ -47,6 +47,13 @@ while True:
     with open('answer', 'w') as out: out.write(answers)
 """
 ONCE = CONNECT + "import sys; print(*map(connect, sys.argv[1:]))"
+TWO_PORTS = """
+import contextlib, select, socket
+listeners = [socket.create_server(('', port)) for port in (7001, 7000)]
+while True:
+    client, origin = select.select(listeners, [], [])[0][0].accept()
+    with client, contextlib.suppress(ConnectionError): client.sendall(origin[0].encode())
+"""
 # Listens at the address that is its argument, on its first port.
 LISTENER = "import os, signal, socket, sys; s = socket.create_server((sys.argv[1], int(os.environ['PORT0']))); signal.pause()"
 READY = 'checks = [{ kind = "tcp", port = 7000, purpose = "readiness", interval = "300ms" }]\n'
@@ -175,12 +182,12 @@ class TaskNetworkTest(unittest.TestCase):
         self.assertEqual(self.ask("plain", "default-db"), [self.gateway(self.web)])
 
     def test_mapped_ports_admit_only_agents_unless_they_are_host_ports(self) -> None:
-        both = 'ports = [{ port = 7000 }, { port = 7000, service_port = 7001, host_port = 31091 }]'
+        both = 'ports = [{ port = 7000 }, { port = 7001, host_port = 31091 }]'
         for name, machine, network in (("written", 2, 'mode = "bridge", ports = ["7000"]'), ("mixed", 2, both),
                                        ("rootless", 3, both)):
             with self.subTest(name):
                 self.addCleanup(self.cluster, "kill", "--wait", name)
-                self.cluster.deploy(placed(name, machine, [PEER]) + f'kind = "service"\n{READY}network = {{ {network} }}')
+                self.cluster.deploy(placed(name, machine, [TWO_PORTS]) + f'kind = "service"\n{READY}network = {{ {network} }}')
                 private, *others = (f"{address(machine)}:{one['port']}" for one in self.cluster.instances(name)[0]["ports"])
                 self.assertEqual(connect_from([], private, *others), ["refused"] + [address(254)] * len(others))
                 self.assertEqual(connect_from(on(1), private), [address(1)])
@@ -241,7 +248,7 @@ class TaskNetworkTest(unittest.TestCase):
         probe = json.dumps(["python3", "-c", "import socket; socket.create_connection(('127.0.0.1', 7000))"])
         for name, machine, script, settings in (
                 ("exposed", 2, own, 'network = { ports = ["admin=9", "http=7000"] }\nexpose = { port = "http" }'),
-                ("on-host", 2, LISTENER, 'network = { mode = "host", ports = ["http"] }\nexpose = { path = "/host" }'),
+                ("on-host", 2, LISTENER, 'network = { mode = "host", ports = [{ name = "http" }] }\nexpose = { path = "/host" }'),
                 ("published", 3, own, 'network = { publish = ["7201:7000"] }'),
                 ("by-command", 2, own, f'network = {{ ports = ["7000"] }}\nchecks = [{{ command = {probe}, interval = "100ms" }}]')):
             with self.subTest(name):
