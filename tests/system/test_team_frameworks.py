@@ -91,7 +91,7 @@ class TeamFrameworkTest(team_cluster.TeamTest):
             for url in team_cluster.URL, agent:
                 if (route[0], url) != ("/frameworks", agent):
                     text = guest.http(*route, url=url)[1]
-                    self.assertEqual(("hunter2" in text, "(hidden)" in text), (False, True), (url, route, text))
+                    self.assertEqual(("hunter2" in text, '"own"' in text), (False, True), (url, route, text))
 
     def test_frameworks_keep_their_team_and_their_names_for_roles(self):
         cases = [(self.bob, ["*"]), (self.dave, ["*"]), (self.alice, ["*", "team-a"])]
