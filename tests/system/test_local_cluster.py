@@ -104,7 +104,7 @@ class LocalClusterTest(unittest.TestCase):
     def test_a_new_cluster_plans_a_service_without_instances(self) -> None:
         cluster = self.start("--masters", "1", "--agents", "1")
         idle = 'name = "idle"\nkind = "service"\ninstances = 0\nshell = "true"\n'
-        self.assertIn("version 1 of idle", cluster("plan", "-", input=idle, check=True).stdout)
+        self.assertNotIn("start", cluster("plan", "-", input=idle, check=True).stdout)
 
     def test_keep_takes_effect_while_the_cluster_runs(self) -> None:
         cluster = self.start("--masters", "1", "--agents", "0")

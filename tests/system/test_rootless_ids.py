@@ -5,6 +5,7 @@ import json
 import os
 import platform
 import shutil
+import struct
 import subprocess
 import tarfile
 import unittest
@@ -246,6 +247,10 @@ class SubordinateIdsTest(RootlessTest):
         [row] = (one for one in self.cluster.json("volumes") if one["name"] == "db.0.data")
         self.assertGreater(row["bytes"], 300000)
 
+        # The container's root, who is the agent's user, may bind low ports with this file.
+        capability = struct.pack("<6I", 0x03000001, 1 << 10, 0, 0, 0, path.parent.stat().st_uid)
+        os.setxattr(path / "d/rows", "security.capability", capability)
+
         self.ok("volumes", "snapshot", "db", "early")
         self.ok("volumes", "backup", "--snapshot", "db.0.data", "db.tar.zst")
         for restore in (("copy", "--force", "db.0.data.early", "db.0.data"),
@@ -253,8 +258,11 @@ class SubordinateIdsTest(RootlessTest):
             self.inside("db", "rm -r /data/d")
             self.ok("volumes", *restore)
             self.assertEqual(self.inside("db", LIST), files, restore)
+            self.assertEqual(os.getxattr(path / "d/rows", "security.capability"), capability, restore)
         self.ok("volumes", "move", "db.0.data", "--to", "agent-1" if "agent-2" in path.parts else "agent-2")
         self.assertEqual(self.inside("db", LIST), files)
+        for copy in Path(self.cluster.directory).glob("*/volumes/db.0.data"):
+            self.assertEqual(os.getxattr(copy / "d/rows", "security.capability"), capability, copy)
         self.ok("volumes", "remove", "db.0.data.early")
         self.assertFalse(path.with_name("db.0.data.early").exists())
 
