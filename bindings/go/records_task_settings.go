@@ -174,8 +174,8 @@ type VolumeMount struct {
 	// In bytes. For `tmpfs`, 0 means half of the task's memory. That of a `persistent` volume counts
 	// towards the task's `disk`; 0: no limit.
 	SizeMax uint64 `json:"size_max"`
-	// For `persistent`: several tasks may write at the same time. Otherwise a new version of a service
-	// starts only after the instances of the old one have ended.
+	// For `persistent` and `host`: several tasks may write at the same time. Otherwise a new version
+	// of a service starts only after the instances of the old one have ended.
 	Shared bool `json:"shared"`
 	// For `persistent`.
 	CSI ExternalVolume `json:"csi"`
@@ -583,7 +583,7 @@ type TaskSettings struct {
 	// SIGTERM after this time, so that clients can turn to others.
 	StopDelay time.Duration `json:"stop_delay"`
 	// How long the task may go on while the masters cannot reach its agent. After that it counts as
-	// lost. 0: it counts as lost at once.
+	// lost. 0: at once, unless it writes to a bind mount or a service's volume that is not `shared`.
 	UnreachableMax time.Duration `json:"unreachable_max"`
 	// The signal that asks the task to end: "SIGQUIT". Empty: the image's, or SIGTERM.
 	StopSignal string `json:"stop_signal"`

@@ -175,8 +175,8 @@ class VolumeMount:
     #: In bytes. For `tmpfs`, 0 means half of the task's memory. That of a `persistent` volume
     #: counts towards the task's `disk`; 0: no limit.
     size_max: int = 0
-    #: For `persistent`: several tasks may write at the same time. Otherwise a new version of a
-    #: service starts only after the instances of the old one have ended.
+    #: For `persistent` and `host`: several tasks may write at the same time. Otherwise a new
+    #: version of a service starts only after the instances of the old one have ended.
     shared: bool = False
     #: For `persistent`.
     csi: ExternalVolume = field(default_factory=ExternalVolume)
@@ -576,7 +576,8 @@ class TaskSettings:
     #: SIGTERM after this time, so that clients can turn to others.
     stop_delay: Seconds = 0
     #: How long the task may go on while the masters cannot reach its agent. After that it counts as
-    #: lost. 0: it counts as lost at once.
+    #: lost. 0: at once, unless it writes to a bind mount or a service's volume that is not
+    #: `shared`.
     unreachable_max: Seconds = 0
     #: The signal that asks the task to end: "SIGQUIT". Empty: the image's, or SIGTERM.
     stop_signal: str = ""
