@@ -65,7 +65,8 @@ StageSpec stage_lacking(const std::string& kind, int number) {
   }
   if (kind == "rules") settings.placement = {{.value = "late"}};
   if (kind == "features")
-    settings.volumes = {{.kind = VolumeKind::persistent, .source = "v", .target = "/v"}};
+    settings.volumes = {
+        {.kind = VolumeKind::persistent, .source = "v", .target = "/v", .shared = true}};
   if (kind == "gangs" || kind == "rules" || kind == "features") stage.resources = amount("cpus:1");
   return stage;
 }
@@ -130,7 +131,7 @@ TEST_CASE("waiting jobs cost nothing until an agent can run them", "[jobs][block
           world.why().substr(0, 12));
 
     const std::uint64_t visited = world.core->visited_jobs();
-    world.join("late", "cpus:1000;mem:100000", {"volumes"});
+    world.join("late", "cpus:1000;mem:100000", {"volumes", "volumes.shared"});
     const std::vector<JobLaunch> launches = world.settle();
     CHECK_FALSE(world.core->instances().has_demand());
     CHECK(world.core->visited_jobs() - visited <= 8 * launches.size());
