@@ -222,6 +222,7 @@ TEST_CASE("jobs and volumes that wait for one agent cost nothing elsewhere", "[j
       job.service = job.id.value();
       job.version = 1;
       job.stages.front().settings.ordered = true;
+      job.stages.front().settings.volumes.front().shared = false;
       world.submit(job);
     }
     world.settle();
