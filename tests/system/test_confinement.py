@@ -110,7 +110,7 @@ class ConfinedTasks(team_cluster.TeamTest):
             self.assertEqual(self.shell(f"perl -e 'socket(S, {family:d}, {kind:d}, 0) or print $! + 0'"), [str(errno.EPERM)])
 
     def test_wrong_mounts_and_limits_fail_the_task_and_not_its_agent(self):
-        for setting, reason in (('volumes = ["code:/app:ro", "modules:/app/node_modules"]', "node_modules"),
+        for setting, reason in (('volumes = ["code:/code", "code:/app:ro", "modules:/app/node_modules"]', "node_modules"),
                                 ("processes_max = 1", "processes_max"), ("processes_max = 10000000", "pids.max")):
             with self.subTest(setting):
                 job = self.file(f'name = "wrong"\nimage = "probe:1"\ncommand = ["true"]\n{setting}')

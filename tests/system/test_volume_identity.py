@@ -220,6 +220,73 @@ class DrainTest(VolumeTest):
         self.addCleanup(self.run_ok, "kill", rival)
         self.await_text("service heir writes to its volume tally", "why", rival)
 
+    def test_a_batch_waits_for_the_first_instance_instead_of_taking_the_volume_of_another(self):
+        self.deploy("pair", "cpus = 0.1", "paired:data")
+        self.addCleanup(self.remove, "pair")
+        self.run_ok("exec", "pair", "--", "touch", "data/first")
+        self.run_ok("scale", "--wait", "pair", "2")
+        self.run_ok("scale", "--wait", "pair", "1")
+        until(lambda: self.states("paired") == ["in use", "kept"], 30, "the second instance has ended")
+
+        batch = self.run_ok("submit", self.write("dump.toml", 'name = "dump"\nshell = "test -e data/first"\n'
+                                                              'volumes = ["paired:data"]')).strip()
+
+        self.await_text("service pair writes to its volume paired", "why", batch)
+        self.run_ok("scale", "--wait", "pair", "0")
+        until(lambda: self.cluster.job(batch)["state"] == "succeeded", 30, "the batch has found the first volume")
+
+    def test_a_reader_waits_for_its_volume_instead_of_creating_it(self):
+        reader = self.run_ok("submit", self.write("read.toml", 'name = "read"\nvolumes = ["late:data:ro"]\n'
+                                                               'shell = "until test -e data/f; do sleep 0.1; done"')).strip()
+
+        self.await_text("no agent has the volume late", "why", reader)
+        self.assertEqual(self.states("late"), [])
+        self.run_ok("run", "--volume", "late:data", "--", "touch", "data/f")
+        until(lambda: self.cluster.job(reader)["state"] == "succeeded", 30, "the reader has run")
+
+    def test_a_removed_service_does_not_return_empty_with_another_value_of_ordered(self):
+        file = self.cluster.base + "/moved.tar.zst"
+        self.deploy("turn", volume="turned:data")
+        self.addCleanup(self.remove, "turn")
+        for starts, old, new, more in ((1, "turn.0.turned", "turned", ""), (2, "turned", "turn.0.turned", "ordered = true")):
+            self.await_starts("turn", starts)
+            self.remove("turn")
+            with self.assertRaisesRegex(AssertionError, f"has left its data in the volume {old}, and would start on an empty {new};"):
+                self.deploy("turn", more, "turned:data")
+
+            self.run_ok("volumes", "backup", old, file + str(starts))
+            self.run_ok("volumes", "remove", old)
+            self.deploy("turn", more, "turned:data")
+            self.run_ok("volumes", "restore", "--force", new, file + str(starts))
+        self.await_starts("turn", 3)
+
+
+class CopiedVolumeTest(VolumeTest):
+    up = ("--masters", "1", "--agents", "2", "--agent-timeout", "3s")
+
+    def test_the_next_leader_waits_for_the_absent_agent_of_a_copy_that_no_task_has_used(self):
+        self.run_ok("agents", "deactivate", "agent-2")
+        self.run_ok("run", "--volume", "original:data", "--", "touch", "data/f")
+        self.run_ok("agents", "reactivate", "agent-2")
+        self.run_ok("volumes", "copy", "original", "twin", "--to", "agent-2")
+        until(lambda: '"twin"' in program("log", "replay", self.cluster.directory + "/master-1", "--json").stdout, 30,
+              "the state has the copy")
+
+        self.cluster.kill("agent-2")
+        self.cluster.kill("master-1")
+        master = self.cluster.start("master-1")
+        self.addCleanup(master.wait)
+        self.addCleanup(master.kill)
+        self.cluster.leader()
+        job = self.run_ok("submit", self.write("use.toml", 'name = "use"\nshell = "test -e data/f"\nvolumes = ["twin:data"]')).strip()
+
+        self.await_text("which has its volume twin", "why", job)
+        self.assertIn("twin", self.cluster("agents", "gone", "agent-2").stderr)
+        agent = self.cluster.start("agent-2")
+        self.addCleanup(agent.wait)
+        self.addCleanup(agent.kill)
+        until(lambda: self.cluster.job(job)["state"] == "succeeded", 60, "the job has found the copy")
+
 
 class AbsentAgentTest(VolumeTest):
     up = ("--masters", "1", "--agents", "2", "--agent-timeout", "3s")

@@ -57,7 +57,7 @@ def await_quiet(teams: Teams) -> None:
 
 def failing_launches(teams: Teams) -> dict[str, dict[str, object]]:
     image, registry = teams.registry.image, teams.registry.address
-    return {"mount": {"image": image, "volumes": ["code:/app:ro", "modules:/app/node_modules"]},
+    return {"mount": {"image": image, "volumes": ["code:/code", "code:/app:ro", "modules:/app/node_modules"]},
             "few-processes": {"processes_max": 1},
             "many-processes": {"processes_max": 10_000_000},
             "program": {"command": ["/missing"]},

@@ -32,15 +32,20 @@ bool is_usable_copy(const VolumeSearch& search, const AgentId& holder, const std
          may_use_volume(role_of(search.job.stages[search.stage]), role);
 }
 
+enum class WhichHomes : std::uint8_t { all, first_of_each_service };
+
 // Returns the agents to which instances of services return for this volume.
-std::set<AgentId> service_homes_of(const VolumeSearch& search, const std::string& volume) {
+std::set<AgentId> service_homes_of(const VolumeSearch& search, const std::string& volume,
+                                   WhichHomes which) {
   std::set<AgentId> agents;
   for (const auto& known : volumes_by_name.lookup(search.state, volume)) {
     if (!known.key().starts_with(project_of_name(volume))) continue;
     for (const VolumeHome& home : known->homes) {
-      if (home.volume == volume && home.csi.driver.empty() &&
-          is_usable_copy(search, AgentId(home.agent), home.role))
-        agents.emplace(home.agent);
+      if (home.volume != volume || !home.csi.driver.empty() ||
+          !is_usable_copy(search, AgentId(home.agent), home.role))
+        continue;
+      agents.emplace(home.agent);
+      if (which == WhichHomes::first_of_each_service) break;
     }
   }
   return agents;
@@ -116,7 +121,7 @@ std::set<AgentId> holders_of_volume(const VolumeSearch& search, const std::strin
       search.market.volumes->all().size() >= search.state.agents().size();
   if (holders.size() == 1 && have_all_reported) return holders;
   // The record also has volumes that their first task has yet to create.
-  const std::set<AgentId> homes = service_homes_of(search, volume);
+  const std::set<AgentId> homes = service_homes_of(search, volume, WhichHomes::all);
   return homes.empty() ? holders : homes;
 }
 
@@ -239,6 +244,12 @@ class UngroupedSearch {
   void add(const SoughtVolume& volume) {
     const std::string& name = volume.name;
     const std::set<AgentId> holders = holders_of(name);
+    if (holders.empty() && is_only_read(name)) {
+      result_.problem = reasons::volume_unavailable.of(
+          "no agent has the volume " + name + ", which it only reads; check the name, or create " +
+          "the volume with a job that writes to it");
+      return;
+    }
     if (holders.empty()) {
       if (search_.home.empty())
         result_.problem = reasons::volume_unavailable.of(why_reports_are_missing(search_, name));
@@ -264,8 +275,23 @@ class UngroupedSearch {
     }
   }
 
+  // Such a task cannot fill a new volume. With `must_exist`, it fails instead of waiting.
+  bool is_only_read(const std::string& volume) const {
+    const JobRecord* record = search_.state.find(search_.job.id);
+    const TaskSettings& settings = search_.job.stages[search_.stage].settings;
+    return record != nullptr && record->has_safe_defaults &&
+           std::ranges::none_of(
+               mounts_of(settings, search_.job.service, search_.instance),
+               [&](const VolumeMount& mount) {
+                 return mount.source == volume &&
+                        (!mount.read_only || !mount.initial_files.empty() || mount.must_exist);
+               });
+  }
+
   std::set<AgentId> holders_of(const std::string& volume) const {
-    std::set<AgentId> recorded = service_homes_of(search_, volume);
+    // Further instances have volumes of the same name, but with other data.
+    std::set<AgentId> recorded =
+        service_homes_of(search_, volume, WhichHomes::first_of_each_service);
     recorded.insert(recorded_holder_of(search_.state, volume, role_));
     recorded.insert(find_volume_agent(search_.state, volume));
     std::set<AgentId> reported = reported_holders_of(search_, volume);
@@ -411,6 +437,13 @@ AgentId find_recorded_holder(const ClusterState& state, const JobSpec& job, std:
     if (agent && PlacementRules::why_never(job, stage, *state.find(agent)).empty()) return agent;
   }
   return {};
+}
+
+bool lacks_volume_record(const ClusterState& state, const std::string& volume) {
+  return state.format() >= registry::format_of_colocation_pages && !owner_of_volume(volume) &&
+         is_on_agent_disk({.kind = VolumeKind::persistent, .source = volume}) &&
+         std::ranges::empty(volumes_by_name.lookup(state, volume)) &&
+         !find_followed(state, volume) && !find_volume_agent(state, volume);
 }
 
 VolumeLocations locate_volumes(const VolumeSearch& search) {

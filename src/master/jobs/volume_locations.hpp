@@ -42,6 +42,9 @@ struct VolumeLocations {
 
 VolumeLocations locate_volumes(const VolumeSearch&);
 
+// True if tasks find this volume by its name, and only agents' reports can tell where it is.
+bool lacks_volume_record(const ClusterState&, const std::string& volume);
+
 // Returns the agent that the state records for a volume of this task, which has no group. The id is
 // empty if there is none, or the task's placement rules forbid it.
 AgentId find_recorded_holder(const ClusterState&, const JobSpec&, std::size_t stage,

@@ -1,5 +1,7 @@
 #include "master/service_rules/changes.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <ranges>
 #include <set>
@@ -55,11 +57,36 @@ const TaskSettings* latest_tasks(const ClusterState& state, const ServiceRecord&
   return nullptr;
 }
 
+// A removed service leaves its volumes under the names that go with its value of `ordered`.
+std::string problem_of_kept_volumes(const ClusterState& state, const std::string& service,
+                                    const TaskSettings& next) {
+  const ServiceVolumes& kept = registry::find_service_volumes(state, service);
+  if (kept.homes.empty()) return {};
+  TaskSettings other = next;
+  other.ordered = !next.ordered;
+  const std::vector<VolumeMount> before = mounts_of(other, service, 0);
+  const std::vector<VolumeMount> after = mounts_of(next, service, 0);
+  for (std::size_t i = 0; i < after.size(); ++i) {
+    const VolumeHome* home = is_lone(after[i]) ? find_home(kept, 0, before[i].source) : nullptr;
+    const AgentRecord* agent = home == nullptr ? nullptr : state.find(AgentId(home->agent));
+    if (agent == nullptr || agent->state == AgentRecord::State::gone ||
+        find_home(kept, 0, after[i].source) != nullptr)
+      continue;
+    return fmt::format(
+        "service {0} has left its data in the volume {1}, and would start on an empty {2}; {3}, or "
+        "move the data: `cluster volumes backup {1} FILE`, `cluster volumes remove {1}`, deploy, "
+        "and `cluster volumes restore --force {2} FILE`",
+        service, home->volume, after[i].source,
+        next.ordered ? "leave out ordered" : "write ordered = true");
+  }
+  return {};
+}
+
 // Returns why instances of the next version would not find the data of the present ones.
 std::string problem_of_volumes(const ClusterState& state, const ServiceRecord& service,
                                const TaskSettings& next) {
   const TaskSettings* latest = latest_tasks(state, service);
-  if (latest == nullptr) return {};
+  if (latest == nullptr) return problem_of_kept_volumes(state, service.name, next);
   const std::string advice =
       ", or remove the service first: `cluster kill " + service.name + "` keeps its volumes";
   if (latest->ordered != next.ordered) {

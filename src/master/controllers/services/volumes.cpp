@@ -8,6 +8,7 @@
 #include "base/check.hpp"
 #include "master/controllers/services/round.hpp"
 #include "master/controllers/services/volume_reconciliation.hpp"
+#include "master/jobs/volume_locations.hpp"
 #include "master/state/resumption.hpp"
 #include "master/state/task_volumes.hpp"
 
@@ -41,6 +42,7 @@ void ServiceCore::on_volumes(Time now, const AgentId& agent, const std::set<std:
   evacuator_.on_volumes(now, agent);
   for (const std::string& volume : volumes) {
     if (const auto owner = owner_of_volume(volume)) wake(*owner, now);
+    if (jobs::lacks_volume_record(state_, volume)) keys_.wake(document_of_evacuation(agent), now);
   }
   for (const std::string& service : homes_.services_on(agent)) wake(service, now);
 }

@@ -5,9 +5,12 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/project_names.hpp"
 #include "master/controllers/services/evacuation/set_move.hpp"
 #include "master/controllers/services/move_requests.hpp"
 #include "master/jobs/colocations.hpp"
+#include "master/jobs/volume_locations.hpp"
+#include "master/state/project_gate.hpp"
 #include "master/state/volume_sets.hpp"
 
 namespace cluster::services {
@@ -59,6 +62,24 @@ std::optional<SetDocument> follow_new_volumes(const EvacuationRound& round,
     }
   }
   return jobs::follow_volumes(round.facts.state, volumes);
+}
+
+// No task has created a copied or restored volume, so none has recorded its agent. The next leader
+// must know it even if that agent is away.
+std::optional<SetDocument> follow_copied_volumes(const EvacuationFacts& facts,
+                                                 const AgentId& agent) {
+  const VolumeReport* report = facts.news.volumes ? facts.news.volumes->of(agent) : nullptr;
+  if (report == nullptr) return std::nullopt;
+  std::map<std::string, FollowedVolume> volumes;
+  for (const auto& [name, copy] : report->copies) {
+    const std::string project(project_of_name(name));
+    if (copy.exists && copy.identity.creator.empty() && copy.identity.superseded_by == 0 &&
+        copy.csi.driver.empty() && jobs::lacks_volume_record(facts.state, name) &&
+        facts.news.volumes->known_copies_of(name).size() == 1 &&
+        registry::project_gate(facts.state.tables(), project) == ProjectGate::open)
+      volumes[name] = {agent.value(), copy.identity.role};
+  }
+  return jobs::follow_volumes(facts.state, volumes);
 }
 
 }  // namespace
@@ -132,6 +153,8 @@ void Evacuator::examine(EvacuationRound& round, Source& source) const {
   const DocumentRecord* document = state_.documents().get(name);
   if (document != nullptr && !round.planned.contains(round.from)) return;  // It is too new.
   round.revision = document == nullptr ? 0 : document->revision;
+  if (auto follow = follow_copied_volumes(round.facts, round.from))
+    return round.propose(*std::move(follow));
   const AgentRecord* agent = state_.find(round.from);
   const bool is_wanted = registry::moves_volume_sets(agent);
   std::vector<SurveyedSet> survey;
