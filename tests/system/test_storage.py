@@ -331,7 +331,7 @@ class ExternalVolumesTest(AgentsTest):
         shared = volume_text(more="shared = true")
         self.run_job("echo kept > data/file", shared)
         self.start_machine("b", "--plain", "--node-only")
-        by_id = volume_text('id = "vol-1", parameters = { of = "vol-1" }', "shared = true").replace('"data"', '"mine"')
+        by_id = volume_text('id = "vol-1", parameters = { of = "vol-1" }', "shared = true").replace('"data"', '"mine"', 1)
         for volume in (shared, by_id):
             on_b = 'placement = [{ value = "b" }]\n' + volume
             self.assertIn("belongs to role *", self.run_job("true", 'role = "other"\n' + on_b)["why"])

@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import signal
 import subprocess
 import unittest
@@ -282,10 +283,36 @@ class CopiedVolumeTest(VolumeTest):
 
         self.await_text("which has its volume twin", "why", job)
         self.assertIn("twin", self.cluster("agents", "gone", "agent-2").stderr)
+        self.assertIn("no backup of twin", self.run_ok("replace-machine", "agent-2", "--dry-run"))
         agent = self.cluster.start("agent-2")
         self.addCleanup(agent.wait)
         self.addCleanup(agent.kill)
         until(lambda: self.cluster.job(job)["state"] == "succeeded", 60, "the job has found the copy")
+
+
+class RestoredMastersTest(VolumeTest):
+    up = ("--masters", "1", "--agents", "2", "--agent-timeout", "2s")
+
+    def test_a_batch_waits_for_an_agent_that_may_have_a_volume_which_is_newer_than_the_backup(self):
+        backup, directory = self.cluster.base + "/backup", self.cluster.directory + "/master-1"
+        self.run_ok("backup", backup)
+        self.run_ok("run", "--set", 'placement=["hostname like agent-2"]', "--volume", "later:data", "--", "touch", "data/f")
+        self.cluster.kill("agent-2")
+        self.cluster.kill("master-1")
+        shutil.rmtree(directory)
+        program("restore", backup, "--dir", directory, "--listen", self.cluster.daemons()["master-1"]["endpoint"], check=True)
+        master = self.cluster.start("master-1")
+        self.addCleanup(master.wait)
+        self.addCleanup(master.kill)
+        self.cluster.leader()
+        job = self.run_ok("submit", self.write("use.toml", 'name = "use"\nshell = "test -e data/f"\nvolumes = ["later:data"]')).strip()
+
+        until(lambda: sorted(row["state"] for row in self.cluster.json("agents")) == ["registered", "unreachable"], 60, "it is lost")
+        self.await_text("may have its volume later; if it is lost", "why", job)
+        agent = self.cluster.start("agent-2")
+        self.addCleanup(agent.wait)
+        self.addCleanup(agent.kill)
+        until(lambda: self.cluster.job(job)["state"] == "succeeded", 60, "the job has found the volume")
 
 
 class AbsentAgentTest(VolumeTest):

@@ -134,7 +134,8 @@ class MachineSetup {
     if (const auto former = Credentials::open(directory_.path())) {
       if ((former->identity().kind == IdentityKind::master) != is_master_) {
         return Error{Errc::already_exists,
-                     fmt::format("this machine is {} already; run `cluster leave` first",
+                     fmt::format("this machine is {0} already; join as {0} again, or first run "
+                                 "`cluster leave`, which deletes its volumes",
                                  is_master_ ? "an agent" : "a master")};
       }
       former_masters = former->masters();

@@ -124,7 +124,7 @@ Result<void> check_no_volumes(const MachineDirectory& directory) {
        std::filesystem::directory_iterator(directory.agent_path() + "/volumes", ignored)) {
     if (entry.path().filename() == "backups,") {
       has_backups = !std::filesystem::is_empty(entry.path(), ignored);
-    } else if (entry.is_directory(ignored)) {
+    } else if (entry.is_directory(ignored) && entry.path().filename() != "staged,") {
       names += (names.empty() ? "" : ", ") + entry.path().filename().string();
     }
   }

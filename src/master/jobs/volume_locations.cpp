@@ -12,6 +12,7 @@
 #include "master/jobs/evacuations.hpp"
 #include "master/state/backup_holders.hpp"
 #include "master/state/document_index.hpp"
+#include "master/state/resumption.hpp"
 #include "master/state/task_volumes.hpp"
 #include "master/volume_generations.hpp"
 #include "master/volume_reports.hpp"
@@ -137,11 +138,17 @@ AgentId choose_volume_holder(const VolumeSearch& search, std::set<AgentId> holde
 }
 
 std::string why_reports_are_missing(const VolumeSearch& search, const std::string& volume) {
-  if (!search.is_new_leader) return {};
+  if (!search.is_new_leader && registry::restored_at(search.state) == 0) return {};
   for (const auto& [id, agent] : search.state.agents()) {
-    if (agent.state == AgentRecord::State::registered && search.market.volumes->of(id) == nullptr &&
-        !search.market.facts_of(id).is_connected)
-      return "waits for agent " + id.value() + " to reconnect, which may have its volume " + volume;
+    // A backup of the masters lacks the records of later volumes.
+    const bool may_be_newer = registry::is_missing_since_restore(search.state, agent);
+    const bool may_return = search.is_new_leader && agent.state == AgentRecord::State::registered;
+    if ((!may_be_newer && !may_return) || search.market.volumes->of(id) != nullptr ||
+        search.market.facts_of(id).is_connected)
+      continue;
+    return "waits for agent " + id.value() + " to reconnect, which may have its volume " + volume +
+           (may_be_newer ? "; if it is lost, run `cluster replace-machine " + id.value() + "`"
+                         : "");
   }
   return {};
 }
@@ -444,6 +451,16 @@ bool lacks_volume_record(const ClusterState& state, const std::string& volume) {
          is_on_agent_disk({.kind = VolumeKind::persistent, .source = volume}) &&
          std::ranges::empty(volumes_by_name.lookup(state, volume)) &&
          !find_followed(state, volume) && !find_volume_agent(state, volume);
+}
+
+bool keeps_volumes_per_agent(const ClusterState& state, const std::string& creator) {
+  if (creator.empty()) return false;
+  if (documents::services.find(state, creator).exists()) return true;
+  const JobRecord* job = state.find(JobId(creator));
+  for (std::size_t i = 0; job != nullptr && i < job->spec.stages.size(); ++i) {
+    if (has_volumes_per_agent(job->spec, i, 1)) return true;
+  }
+  return false;
 }
 
 VolumeLocations locate_volumes(const VolumeSearch& search) {

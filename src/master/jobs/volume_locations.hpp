@@ -44,6 +44,8 @@ VolumeLocations locate_volumes(const VolumeSearch&);
 
 // True if tasks find this volume by its name, and only agents' reports can tell where it is.
 bool lacks_volume_record(const ClusterState&, const std::string& volume);
+// True if this service or job may create a volume of one name on each of its agents.
+bool keeps_volumes_per_agent(const ClusterState&, const std::string& creator);
 
 // Returns the agent that the state records for a volume of this task, which has no group. The id is
 // empty if there is none, or the task's placement rules forbid it.

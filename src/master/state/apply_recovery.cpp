@@ -45,6 +45,12 @@ std::uint64_t registry::restored_at(const ClusterState& state) {
   return document == nullptr ? 0 : document->revision;
 }
 
+bool registry::is_missing_since_restore(const ClusterState& state, const AgentRecord& agent) {
+  const DocumentRecord* document = state.documents().get(restored_log_document);
+  return document != nullptr && agent.state != AgentRecord::State::gone &&
+         document->value.view() != std::to_string(agent.holder.log.value());
+}
+
 bool registry::is_resumable(const ClusterState& state, const TaskRecord& task) {
   if (task.status.state != TaskState::lost || task.status.reason != reason_agent_lost ||
       task.key.framework != jobs_framework() || !task.job || task.kill_requested ||

@@ -14,5 +14,7 @@ inline constexpr std::uint64_t generations_skipped = 1000;
 
 // Returns the log position at which the masters last continued from a backup; 0: never.
 std::uint64_t restored_at(const ClusterState&);
+// True if the masters were restored, and the agent has neither registered since nor is gone.
+bool is_missing_since_restore(const ClusterState&, const AgentRecord&);
 
 }  // namespace cluster::registry

@@ -64,22 +64,29 @@ std::optional<SetDocument> follow_new_volumes(const EvacuationRound& round,
   return jobs::follow_volumes(round.facts.state, volumes);
 }
 
-// No task has created a copied or restored volume, so none has recorded its agent. The next leader
-// must know it even if that agent is away.
-std::optional<SetDocument> follow_copied_volumes(const EvacuationFacts& facts,
-                                                 const AgentId& agent) {
+// Returns the agent's volumes that exist only once, but that no task has recorded: copies, restored
+// volumes, and those that only earlier releases have used.
+std::map<std::string, FollowedVolume> find_unrecorded_volumes(const EvacuationFacts& facts,
+                                                              const AgentId& agent) {
   const VolumeReport* report = facts.news.volumes ? facts.news.volumes->of(agent) : nullptr;
-  if (report == nullptr) return std::nullopt;
+  if (report == nullptr) return {};
   std::map<std::string, FollowedVolume> volumes;
   for (const auto& [name, copy] : report->copies) {
     const std::string project(project_of_name(name));
-    if (copy.exists && copy.identity.creator.empty() && copy.identity.superseded_by == 0 &&
-        copy.csi.driver.empty() && jobs::lacks_volume_record(facts.state, name) &&
+    if (copy.exists && copy.identity.superseded_by == 0 && copy.csi.driver.empty() &&
+        jobs::lacks_volume_record(facts.state, name) &&
+        !jobs::keeps_volumes_per_agent(facts.state, copy.identity.creator) &&
         facts.news.volumes->known_copies_of(name).size() == 1 &&
         registry::project_gate(facts.state.tables(), project) == ProjectGate::open)
       volumes[name] = {agent.value(), copy.identity.role};
   }
-  return jobs::follow_volumes(facts.state, volumes);
+  return volumes;
+}
+
+bool awaits_agents(const EvacuationFacts& facts) {
+  return std::ranges::any_of(facts.state.agents(), [&](const auto& entry) {
+    return entry.second.state == AgentRecord::State::registered && !facts.is_connected(entry.first);
+  });
 }
 
 }  // namespace
@@ -140,8 +147,8 @@ void Evacuator::reconcile(const AgentId& agent, const EvacuationFacts& facts,
   examine(round, sources_[agent]);
   const std::string key = document_of_evacuation(agent);
   for (std::size_t i = before; i < effects.proposals.size(); ++i) keys_.hold(key);
-  if (keys_.is_held(key) || registry::moves_volume_sets(state_.find(agent)) ||
-      state_.documents().contains(key)) {
+  if (keys_.is_held(key) || round.next != time_never ||
+      registry::moves_volume_sets(state_.find(agent)) || state_.documents().contains(key)) {
     return keys_.wake(key, round.next);
   }
   sources_.erase(agent);
@@ -153,8 +160,14 @@ void Evacuator::examine(EvacuationRound& round, Source& source) const {
   const DocumentRecord* document = state_.documents().get(name);
   if (document != nullptr && !round.planned.contains(round.from)) return;  // It is too new.
   round.revision = document == nullptr ? 0 : document->revision;
-  if (auto follow = follow_copied_volumes(round.facts, round.from))
-    return round.propose(*std::move(follow));
+  // The next leader must know these even if their agent is away. First, others may report copies.
+  if (const auto volumes = find_unrecorded_volumes(round.facts, round.from); !volumes.empty()) {
+    if (awaits_agents(round.facts)) {
+      round.wake_after(tuning_.silence_interval);
+    } else if (auto follow = jobs::follow_volumes(state_, volumes)) {
+      return round.propose(*std::move(follow));
+    }
+  }
   const AgentRecord* agent = state_.find(round.from);
   const bool is_wanted = registry::moves_volume_sets(agent);
   std::vector<SurveyedSet> survey;
