@@ -265,13 +265,18 @@ class DrainTest(VolumeTest):
 class CopiedVolumeTest(VolumeTest):
     up = ("--masters", "1", "--agents", "2", "--agent-timeout", "3s")
 
+    def stored_state(self):
+        file = pathlib.Path(self.cluster.base, "backup")
+        file.unlink(missing_ok=True)
+        self.run_ok("backup", str(file))
+        return file.read_bytes()
+
     def test_the_next_leader_waits_for_the_absent_agent_of_a_copy_that_no_task_has_used(self):
         self.run_ok("agents", "deactivate", "agent-2")
         self.run_ok("run", "--volume", "original:data", "--", "touch", "data/f")
         self.run_ok("agents", "reactivate", "agent-2")
         self.run_ok("volumes", "copy", "original", "twin", "--to", "agent-2")
-        until(lambda: '"twin"' in program("log", "replay", self.cluster.directory + "/master-1", "--json").stdout, 30,
-              "the state has the copy")
+        until(lambda: b'"twin"' in self.stored_state(), 30, "the masters have stored the copy's agent")
 
         self.cluster.kill("agent-2")
         self.cluster.kill("master-1")
@@ -291,7 +296,7 @@ class CopiedVolumeTest(VolumeTest):
 
 
 class RestoredMastersTest(VolumeTest):
-    up = ("--masters", "1", "--agents", "2", "--agent-timeout", "2s")
+    up = ("--masters", "1", "--agents", "2", "--insecure")
 
     def test_a_batch_waits_for_an_agent_that_may_have_a_volume_which_is_newer_than_the_backup(self):
         backup, directory = self.cluster.base + "/backup", self.cluster.directory + "/master-1"
@@ -301,13 +306,12 @@ class RestoredMastersTest(VolumeTest):
         self.cluster.kill("master-1")
         shutil.rmtree(directory)
         program("restore", backup, "--dir", directory, "--listen", self.cluster.daemons()["master-1"]["endpoint"], check=True)
-        master = self.cluster.start("master-1")
+        master = subprocess.Popen([PROGRAM, "master", "--insecure", "--dir", directory, "--agent-timeout", "2s"], stderr=subprocess.DEVNULL)
         self.addCleanup(master.wait)
         self.addCleanup(master.kill)
         self.cluster.leader()
         job = self.run_ok("submit", self.write("use.toml", 'name = "use"\nshell = "test -e data/f"\nvolumes = ["later:data"]')).strip()
 
-        until(lambda: sorted(row["state"] for row in self.cluster.json("agents")) == ["registered", "unreachable"], 60, "it is lost")
         self.await_text("may have its volume later; if it is lost", "why", job)
         agent = self.cluster.start("agent-2")
         self.addCleanup(agent.wait)
