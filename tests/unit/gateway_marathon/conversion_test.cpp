@@ -207,7 +207,7 @@ TEST_CASE("a persistent volume keeps its name, however its path is written",
   CHECK(volume_at("var/data") == "db.var_data at /var/data");
   CHECK(refused(R"({"id": "db", "cmd": "x",
       "container": {"volumes": [{"persistent": {}, "containerPath": "/var/data"}]}})") ==
-        Places{"container.volumes[0].containerPath"});
+        Places{"/container/volumes/0/containerPath"});
 }
 
 TEST_CASE("the networks of old definitions are taken over", "[gateway][marathon]") {
