@@ -1,6 +1,7 @@
 """A Compose application of the last release keeps its rows and files when this build starts and deploys it again."""
 from __future__ import annotations
 
+import json
 import pathlib
 import sys
 
@@ -43,20 +44,25 @@ def add_file(laptop: Laptop, count: int) -> None:
         expect(owners.split(), [user] * count, f"the owners of the files of {service}")
 
 
+def versions(laptop: Laptop) -> list[int]:
+    return [len(json.loads(laptop.type(f"cluster versions --json shop~{service}"))) for service in FILE_KEEPERS]
+
+
 def upgrade(laptop: Laptop, release: str, build: str) -> None:
     laptop.install(release)
     laptop.type("cluster up")
     laptop.type("cluster deploy compose.yaml")
     add_row(laptop, 1, 1)
     add_file(laptop, 1)
+    released = versions(laptop)
     laptop.type("cluster down --keep")
     laptop.install(build)
     for rows, command in enumerate(("up", "deploy compose.yaml", "deploy compose.yaml"), start=2):
         laptop.type(f"cluster {command}")
         add_row(laptop, rows, rows - 1)
         add_file(laptop, rows)
-    for service in FILE_KEEPERS:
-        laptop.type(f"cluster exec shop~{service}.2 -- id")  # The upgrade has made exactly one new version.
+    added = [after - before for before, after in zip(released, versions(laptop), strict=True)]
+    expect(added, [0, 0, 1], "the versions that the upgrade has added")
     laptop.type("cluster down --yes")
 
 
