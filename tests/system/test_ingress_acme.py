@@ -57,7 +57,8 @@ class Acme(ClusterTest):
         report = " ".join(self.cluster("doctor").stdout.split())
         self.assertRegex(report, "certificate for unknown.test fails: .*acme")
         self.cluster(*re.findall("`cluster (secrets remove .*?)`", report)[0].split(), check=True)
-        until(lambda: (first.log.read_text() + second.log.read_text()).count("cannot get a certificate") == 2, 60,
+        # Other orders may have failed once, because pebble refuses one of two simultaneous registrations of an account.
+        until(lambda: (first.log.read_text() + second.log.read_text()).count("host=unknown.test attempt=1 ") == 2, 60,
               "it is ordered again")
 
 
