@@ -31,7 +31,7 @@ class NoLeaderTest(unittest.TestCase):
         self.assertEqual(done.stderr.count("waiting for a master that leads"), 1, done.stderr)
         self.assertIn("no leading master answered", done.stderr)
 
-        # What a follower knows about the others is old.
+        # A follower has only old data about the other members.
         left = next(row["id"] for row in cluster.json("masters") if row["role"] != "silent")
         for arguments in ("list",), ("show", str(left)):
             done = cluster("members", *arguments)

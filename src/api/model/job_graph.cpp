@@ -102,7 +102,7 @@ class UndoneWork {
   std::vector<StageKind> kinds_;
   StageLinks earlier_, later_;
   std::map<std::string_view, std::size_t> numbers_;
-  std::vector<std::size_t> cleanups_;  // Those that have begun.
+  std::vector<std::size_t> cleanups_;  // These stages have begun.
 };
 
 }  // namespace
