@@ -76,6 +76,13 @@ def unchecked_files(root: str) -> set[str]:
     return names & set(tree.added_files(root, "clang-tidy")) if names else names
 
 
+def stamp_of(check_name: str, settings: bytes, top: pathlib.Path, path: pathlib.Path) -> pathlib.Path:
+    """Returns the file in the user's cache directory that exists if these contents of `path` have passed."""
+    cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "libcluster" / check_name
+    cache.mkdir(parents=True, exist_ok=True)
+    return cache / hashlib.sha256(settings + bytes(path.relative_to(top)) + path.read_bytes()).hexdigest()
+
+
 def check(root: str, build: str) -> list[str]:
     top = pathlib.Path(root).resolve()
     paths = [top / name for name in sorted(unchecked_files(root))]
@@ -87,11 +94,9 @@ def check(root: str, build: str) -> list[str]:
         return []
     commands = commands_by_source(database)
     settings = subprocess.check_output([PROGRAM, "--version"]) + (top / ".clang-tidy").read_bytes()
-    cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "libcluster/tidy"
-    cache.mkdir(parents=True, exist_ok=True)
     groups: dict[str, dict[pathlib.Path, pathlib.Path]] = {}
     for path in paths:
-        stamp = cache / hashlib.sha256(settings + bytes(path.relative_to(top)) + path.read_bytes()).hexdigest()
+        stamp = stamp_of("tidy", settings, top, path)
         if not stamp.exists():
             groups.setdefault(nearest_command(path, commands), {})[path] = stamp
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
