@@ -295,6 +295,25 @@ class CopiedVolumeTest(VolumeTest):
         until(lambda: self.cluster.job(job)["state"] == "succeeded", 60, "the job has found the copy")
 
 
+class RemovedAgentTest(VolumeTest):
+    up = ("--masters", "1", "--agents", "1")
+
+    def test_a_stopped_service_has_no_task_and_its_volume_goes_with_its_agent(self):
+        self.run_ok("deploy", "--wait", self.write("slow.toml", """
+            name = "slow"
+            kind = "service"
+            shell = "trap '' TERM; exec sleep 100000"
+            kill_grace = "2s"
+            volumes = ["data:data"]"""))
+
+        self.run_ok("scale", "--wait", "slow", "0")
+        self.assertEqual(self.cluster.json("tasks", "--open"), [])
+
+        self.run_ok("agents", "drain", "--wait", "agent-1")
+        self.run_ok("agents", "gone", "--allow-empty", "agent-1")
+        self.assertEqual(self.cluster.json("volumes"), [])
+
+
 class RestoredMastersTest(VolumeTest):
     up = ("--masters", "1", "--agents", "2", "--insecure")
 

@@ -30,6 +30,20 @@ DeploymentProgress scaled_job_progress(const JobInfo& job, std::uint32_t instanc
   return progress;
 }
 
+// The counts of a service leave out the tasks that are being stopped, but those of its jobs do not.
+Op<std::uint64_t> count_launched_tasks(Call call, ServiceRecord service) {
+  std::uint64_t launched = 0;
+  for (const ServiceVersion& version : service.versions) {
+    const bool is_target = service.deployment && version.number == service.deployment->to;
+    if (version.job.empty() || (version.number != service.current && !is_target)) continue;
+    const wire::GetJob get{.job = JobId(version.job)};
+    const auto found = co_await call.ask<wire::JobAnswer>(get);
+    if (!found && found.error().code != Errc::not_found) co_return found.error();
+    if (found) launched += operators::info_of(found->job).counts.launched;
+  }
+  co_return launched;
+}
+
 class DeploymentWatch final : public Source<DeploymentProgress> {
  public:
   DeploymentWatch(Deployment awaited, bool skips_progress)
@@ -80,6 +94,15 @@ class DeploymentWatch final : public Source<DeploymentProgress> {
       revision_ = row.revision;
       DeploymentProgress progress = progress_of(row, awaited_);
       progress.service = operators::info_of(row);
+      if (awaited_.goal != DeploymentGoal::instances ||
+          progress.outcome != DeploymentOutcome::reached)
+        co_return progress;
+      const auto launched = co_await count_launched_tasks(call, row.record);
+      if (!launched) co_return launched.error();
+      if (*launched > row.record.instances) {
+        progress.outcome = DeploymentOutcome::open;
+        progress.text += fmt::format(", {} to end", *launched - row.record.instances);
+      }
       co_return progress;
     }
     if (awaited_.goal == DeploymentGoal::removal) {

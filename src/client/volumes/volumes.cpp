@@ -83,6 +83,16 @@ const VolumeUser* find_user_of_row(const std::vector<VolumeUser>& users, const w
   return former == users.end() ? nullptr : &*former;
 }
 
+// The record of an instance that does not run still names its agent after that is gone.
+void drop_users_of_removed_agents(KnownVolumes& known, const std::vector<SkippedAgent>& silent) {
+  std::set<std::string> agents{""};
+  for (const VolumesOfAgent& one : known.answers) agents.insert(one.agent.id.value());
+  for (const SkippedAgent& one : silent) agents.insert(one.agent);
+  std::erase_if(known.users, [&](const VolumeUser& user) {
+    return !user.is_needed && user.home.csi.driver.empty() && !agents.contains(user.home.agent);
+  });
+}
+
 // Only the masters know what schedules, batches and shared mounts wait for.
 void add_needs(const VolumeProtectionList& known, const std::string& agent,
                const std::set<std::string>& answered, VolumeList& list) {
@@ -139,6 +149,7 @@ Result<VolumeList> volumes_call(const Call& call, const VolumeLookupOptions& opt
   } else {
     list.warnings.push_back("the services of volumes are not known: " + users.error().message());
   }
+  if (options.agent.empty()) drop_users_of_removed_agents(*known, list.skipped);
   hide_moved_volumes(known->answers, known->users);
   std::set<std::string> answered;
   for (const auto& [agent, volumes] : known->answers) {

@@ -252,9 +252,12 @@ class UngroupedSearch {
     const std::string& name = volume.name;
     const std::set<AgentId> holders = holders_of(name);
     if (holders.empty() && is_only_read(name)) {
-      result_.problem = reasons::volume_unavailable.of(
-          "no agent has the volume " + name + ", which it only reads; check the name, or create " +
-          "the volume with a job that writes to it");
+      std::string why = why_reports_are_missing(search_, name);
+      if (why.empty()) {
+        why = "no agent has the volume " + name + ", which it only reads; check the name, or " +
+              "create the volume with a job that writes to it";
+      }
+      result_.problem = reasons::volume_unavailable.of(why);
       return;
     }
     if (holders.empty()) {

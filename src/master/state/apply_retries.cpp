@@ -98,7 +98,7 @@ void for_each_choice(const JobRecord& job, std::uint32_t stage, const RerunJob& 
 }
 
 bool is_named_by(const RerunJob& command, const StageSpec& stage) {
-  return ("," + command.stage + ",").find("," + stage.name + ",") != std::string::npos;
+  return std::ranges::count(stages_in_list(command.stage), stage.name) > 0;
 }
 
 bool has_task_to_retry(const JobRecord& job, std::uint32_t stage, const RerunJob& command) {
