@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "api/model/format.hpp"
+#include "api/admin/request_policy.hpp"
 #include "api/model/project.hpp"
 #include "api/model/task_token.hpp"
 #include "api/wire/member_messages.hpp"
@@ -27,9 +27,22 @@ constexpr Duration call_time_max = std::chrono::hours(24 * 3650);
 // A healthy leader may need seconds for a page of a long list.
 Duration waiting_notice_delay(const wire::AdminBody& request) {
   const auto* jobs = request.get_if<wire::SearchJobs>();
-  const bool may_be_long = request.is<wire::SearchTasks>() || request.is<wire::GetTasks>() ||
-                           (jobs != nullptr && !jobs->first.empty());
+  const bool may_be_long =
+      request.is<wire::SearchTasks>() || (jobs != nullptr && !jobs->first.empty());
   return std::chrono::seconds(may_be_long ? 5 : 1);
+}
+
+// Masters report their clock since release 1.1.0, and the socket of an older node drops it. The
+// text of the version cannot tell, because a program that embeds a node reports its own.
+Error unsupported_release(const wire::MasterStatus& status, const std::optional<Endpoint>& socket) {
+  const auto self = std::ranges::find(status.members, status.self, &wire::MasterRow::id);
+  const std::string at = self == status.members.end() ? "" : " at " + to_string(self->endpoint);
+  const std::string or_node = socket ? ", or the node at " + to_string(*socket) + "," : "";
+  return {Errc::unsupported,
+          fmt::format("the master{} (version {}){} is older than release 1.1.0, the oldest that "
+                      "this client supports; upgrade the cluster to 1.1.0 first, or stop all "
+                      "masters and upgrade them together",
+                      at, for_terminal(status.version), or_node)};
 }
 
 struct ForwardStop {
@@ -157,7 +170,6 @@ const std::string& Call::token() const { return state_->token; }
 const std::string& Call::token_file() const { return state_->connection->options().token_file; }
 bool Call::is_literal() const { return state_->connection->is_literal(); }
 std::shared_ptr<void>& Call::exec_sessions() const { return state_->connection->exec_sessions(); }
-std::atomic<bool>& Call::has_seen_receipts() const { return state_->connection->has_receipts(); }
 runtime::Host& Call::host() const { return state_->connection->host(); }
 
 std::vector<Endpoint> Call::masters() const {
@@ -220,18 +232,20 @@ Op<void> Call::blocking(std::function<Result<void>()> work) const {
 }
 
 Op<wire::AdminBody> Call::ask_leader(wire::AdminBody request, Duration timeout) const {
-  const std::uint32_t format = wire::describe_request(request).format;
-  admin::Envelope envelope{.body = std::move(request), .timeout = timeout};
-  if (format <= state_->connection->format()) return send(std::move(envelope));
-  return send_after_format(*this, format, std::move(envelope));
+  return send_when_supported(*this, {.body = std::move(request), .timeout = timeout});
 }
 
-Op<wire::AdminBody> Call::send_after_format(Call call, std::uint32_t format,
-                                            admin::Envelope envelope) {
-  const auto ready = co_await await_format(call, format);
-  if (!ready) co_return ready.error();
-  Op<wire::AdminBody> sent = call.send(std::move(envelope));
-  co_return co_await sent;
+Op<void> Call::check_release(Call call, Duration timeout) {
+  admin::Envelope envelope{.body = wire::GetStatus(), .timeout = timeout};
+  Response<wire::MasterStatus> asked(call.send(std::move(envelope)));
+  const auto status = co_await asked;
+  if (!status) {
+    // After a refusal, the request is sent too, so that the error and the audit log name it.
+    co_return admin::is_transient(status.error().code) ? status.error() : Result<void>();
+  }
+  if (status->now == WallTime()) co_return unsupported_release(*status, call.socket());
+  call.state_->connection->must_check_release() = false;
+  co_return Result<void>();
 }
 
 Op<std::uint32_t> Call::read_format(Call call, std::uint32_t wanted) {
@@ -239,11 +253,8 @@ Op<std::uint32_t> Call::read_format(Call call, std::uint32_t wanted) {
   if (known >= wanted) co_return known.load();
   const auto status = co_await call.ask<wire::MasterStatus>(wire::GetStatus());
   if (!status) co_return status.error();
-  // The socket of a node of release 1.0 drops `now`, and cannot forward requests of later formats.
-  const std::uint32_t format =
-      status->now == WallTime() ? std::min(status->format, 11U) : status->format;
-  if (format > known) known = format;
-  co_return format;
+  if (status->format > known) known = status->format;
+  co_return status->format;
 }
 
 Op<bool> masters_know(Call call, wire::AdminBody request) {
@@ -259,8 +270,7 @@ Op<void> await_format(Call call, std::uint32_t wanted) {
     const auto format = co_await Call::read_format(call, wanted);
     if (!format) co_return format.error();
     if (*format >= wanted) co_return Result<void>();
-    if (*format == 0 || call.is_literal() || call.host().now() >= deadline)
-      co_return wire::old_format_error();
+    if (call.is_literal() || call.host().now() >= deadline) co_return wire::old_format_error();
     const auto slept = co_await call.sleep(format_poll_interval);
     if (!slept) co_return slept;
   }
@@ -350,11 +360,13 @@ Op<wire::AdminBody> Call::send_change(wire::AdminBody request, const ChangeOptio
   return send_when_supported(*this, {.body = std::move(request), .guard = std::move(guard)});
 }
 
-// Released masters ignore a guard, so one that the user has asked for must not reach them.
 Op<wire::AdminBody> Call::send_when_supported(Call call, admin::Envelope envelope) {
-  std::uint32_t wanted = wire::describe_request(envelope.body).format;
-  if (envelope.guard && (envelope.guard->is_users_key || envelope.guard->has_revision))
-    wanted = std::max(wanted, registry::format_of_guards);
+  // A node describes itself also while it reaches no master.
+  if (call.state_->connection->must_check_release() && !envelope.body.is<wire::GetNode>()) {
+    const auto checked = co_await check_release(call, envelope.timeout);
+    if (!checked) co_return checked.error();
+  }
+  const std::uint32_t wanted = wire::describe_request(envelope.body).format;
   std::optional<Time> deadline;
   for (;;) {
     const auto format = co_await read_format(call, wanted);

@@ -13,7 +13,6 @@
 // loop must return on that.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -71,14 +70,13 @@ class Call {
   Call(std::shared_ptr<Connection>, const CallOptions&, std::string token,
        std::string project = {});
 
-  // Asks the leader, and repeats the request after a failover. It first waits for the `format` of
-  // the request's descriptor.
+  // Asks the leader, and repeats the request after a failover. If the masters do not support it
+  // yet, as in their first seconds, it is repeated until `timeout()`.
   template <class Answer>
   Response<Answer> ask(wire::AdminBody request, Duration timeout = {}) const {
     return Response<Answer>(ask_leader(std::move(request), timeout));
   }
-  // The same for a change, which the leader applies once and only at the expected revision. If the
-  // masters do not support it yet, as in their first seconds, it is repeated until `timeout()`.
+  // The same for a change, which the leader applies once and only at the expected revision.
   template <class Answer>
   Response<Answer> change(wire::AdminBody request, const ChangeOptions& options) const {
     return Response<Answer>(send_change(std::move(request), options, std::nullopt));
@@ -128,7 +126,6 @@ class Call {
   runtime::Host& host() const;  // For the time and random seeds. It delivers on the node thread.
   // Holds the open commands of the client and its copies (tasks/exec.cpp). Node thread only.
   std::shared_ptr<void>& exec_sessions() const;
-  std::atomic<bool>& has_seen_receipts() const;  // Saves receipts.cpp a request.
 
  private:
   struct State;
@@ -143,14 +140,15 @@ class Call {
   Op<wire::AdminBody> send_once(admin::Envelope) const;
   static Op<wire::AdminBody> send_with_token_file(Call, admin::Envelope);
   static Op<wire::AdminBody> send_when_supported(Call, admin::Envelope);
-  static Op<wire::AdminBody> send_after_format(Call, std::uint32_t format, admin::Envelope);
+  // Fails with `unsupported` if a master is older than release 1.1.0. No other place asks that.
+  static Op<void> check_release(Call, Duration timeout);
   // Asks for the format of the state, unless it is known to have reached `wanted`.
   static Op<std::uint32_t> read_format(Call, std::uint32_t wanted);
 
   std::shared_ptr<State> state_;
 };
 
-// Yields false if some masters are too old for this request, so that a list can be empty instead.
+// Yields false while the state has a lower format than this request needs, as during an upgrade.
 Op<bool> masters_know(Call, wire::AdminBody request);
 // Waits until the state has this format, which new masters reach in their first seconds. Fails with
 // `unsupported` if some masters are too old.

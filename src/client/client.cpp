@@ -67,10 +67,12 @@ Result<Client> Client::connect(Runtime& runtime, ClientOptions options) {
     socket = options.masters.front();
   }
   if (socket) options.masters.clear();
-  return ClientAccess::make(
+  auto connection =
       std::make_shared<calls::Connection>(runtime.host(), options, [&](runtime::Host& host) {
         return std::make_unique<calls::NetworkBackend>(host, options.masters, socket);
-      }));
+      });
+  connection->must_check_release() = true;
+  return ClientAccess::make(std::move(connection));
 }
 
 Client Client::with(CallOptions options) const {

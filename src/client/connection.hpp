@@ -50,8 +50,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::shared_ptr<void>& exec_sessions() { return exec_sessions_; }
   // The newest format of the state that a master has reported.
   std::atomic<std::uint32_t>& format() { return format_; }
-  // Is set once `wire::MasterStatus::has_receipts` has been seen.
-  std::atomic<bool>& has_receipts() { return has_receipts_; }
+  // True until a master has shown a supported release. A node's own clients need no such check.
+  std::atomic<bool>& must_check_release() { return must_check_release_; }
 
  private:
   runtime::Host& outer_;
@@ -64,7 +64,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::stop_source closing_;
   std::atomic<std::size_t> threads_ = 0;
   std::atomic<std::uint32_t> format_ = 0;
-  std::atomic<bool> has_receipts_ = false;
+  std::atomic<bool> must_check_release_ = false;
 };
 
 }  // namespace cluster::calls

@@ -1,38 +1,11 @@
 #include "client/receipts.hpp"
 
-#include "api/model/format.hpp"
-#include "api/wire/member_messages.hpp"
 #include "client/jobs/waiting.hpp"
 
 namespace cluster::calls {
-namespace {
-
-Op<void> require_receipts(Call call) {
-  const auto is_supported = co_await has_receipts(call);
-  if (!is_supported) co_return is_supported.error();
-  if (*is_supported) co_return Result<void>();
-  co_return Error{Errc::unsupported,
-                  "this call takes an idempotency key only after all masters, and the node whose "
-                  "socket it uses, have been upgraded"};
-}
-
-}  // namespace
-
-Op<bool> has_receipts(Call call) {
-  if (call.has_seen_receipts()) co_return true;
-  const auto ready = co_await await_format(call, registry::format_of_guards);
-  if (!ready) co_return ready.error();
-  const auto status = co_await call.ask<wire::MasterStatus>(wire::GetStatus());
-  if (!status) co_return status.error();
-  if (status->has_receipts) call.has_seen_receipts() = true;
-  co_return status->has_receipts;
-}
 
 Op<wire::Receipt> recall(Call call, CallKey key) {
   if (key.key.empty()) co_return wire::Receipt();
-  const auto is_supported = co_await has_receipts(call);
-  if (!is_supported) co_return is_supported.error();
-  if (!*is_supported) co_return wire::Receipt();
   const wire::GetReceipt get{.key = key.key, .call = key.call};
   co_return co_await call.ask<wire::Receipt>(get);
 }
@@ -51,17 +24,12 @@ Op<wire::Receipt> commit_with_row(Call call, wire::AdminBody request, ChangeOpti
 }
 
 Op<wire::Receipt> keep_note(Call call, CallKey key, Bytes note) {
-  const auto supported = co_await require_receipts(call);
-  if (!supported) co_return supported.error();
   const ChangeOptions options{.idempotency_key = key.key};
   const wire::ReceiptWish wish{.call = key.call, .note = std::move(note)};
   co_return co_await commit(call, wire::KeepNote(), options, wish);
 }
 
 Op<wire::Receipt> recall_note(Call call, CallKey key) {
-  if (key.key.empty()) co_return wire::Receipt();
-  const auto supported = co_await require_receipts(call);
-  if (!supported) co_return supported.error();
   auto receipt = co_await recall(call, key);
   if (receipt && receipt->is_repeated && !receipt->is_same_call)
     co_return Error{Errc::invalid_argument, wire::key_is_reused};

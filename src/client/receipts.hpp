@@ -41,16 +41,14 @@ CallKey call_key(std::string key, Parts&&... words) {
   return {std::move(key), short_sha256(text)};
 }
 
-// Yields false if the masters know idempotency keys, but keep only the responses to requests.
-Op<bool> has_receipts(Call);
 // Yields the key's receipt, or an empty one if there is none. Fails if another call has used it.
 Op<wire::Receipt> recall(Call, CallKey);
-// Sends a change. From older masters, the receipt has only the response.
+// Sends a change. If the leader keeps no receipt of it, the result has only the response.
 Op<wire::Receipt> commit(Call, wire::AdminBody request, ChangeOptions, wire::ReceiptWish);
 Op<wire::Receipt> commit_with_row(Call, wire::AdminBody request, ChangeOptions);
 // Stores the note, unless the key has one.
 Op<wire::Receipt> keep_note(Call, CallKey, Bytes note);
-// Like `recall`, but fails with `unsupported` if the masters cannot keep a note for this key.
+// Like `recall`, but also fails if the key belongs to a change that has no note.
 Op<wire::Receipt> recall_note(Call, CallKey);
 // Yields the objects of the call's first attempt that has found any. They have no line breaks.
 Op<std::vector<std::string>> pin_objects(Call, CallKey, std::vector<std::string> found);
@@ -82,7 +80,6 @@ Op<T> keep_result(Call call, CallKey key, T result) {
   if (key.key.empty()) co_return result;
   const auto kept = co_await keep_note(call, key, note_of(result));
   if (kept) co_return earlier_result<T>(kept).value_or(std::move(result));
-  if (kept.error().code == Errc::unsupported) co_return result;
   co_return Error{
       kept.error().code,
       "the change is done, but its idempotency key may not be recorded: " + kept.error().context,

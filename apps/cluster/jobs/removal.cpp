@@ -34,8 +34,6 @@ void announce_cleanup(const Client& client, const std::string& id) {
   std::string names;
   for (std::size_t i = 0; i < job->stages.size(); ++i) {
     if (job->stages[i].outcome != StageOutcome::open) continue;
-    // Older masters leave all stages open, and run no clean-up.
-    if (job->spec->stages[i].settings.when != StageCondition::ended) return;
     names += (names.empty() ? "" : ", ") + job->stages[i].name;
   }
   if (names.empty()) return;

@@ -28,7 +28,6 @@ constexpr Duration poll_pause = std::chrono::milliseconds(50);
 constexpr Duration answer_max = std::chrono::seconds(1);
 constexpr Duration restart_stop_max = std::chrono::seconds(15);
 constexpr int transfers_max = 3;
-constexpr int looks_without_address_max = 100;
 
 // Returns the last error that a daemon wrote after the offset `begin`: the line with which the
 // program ended, or a line that its log marks as an error. Other lines may be unrelated to its end.
@@ -114,9 +113,9 @@ Result<void> ClusterStarter::bring_up(const LeaderNews& news) {
   return news.is_copied ? give_up_other_agents(client) : Result<void>();
 }
 
-std::vector<LocalDaemon*> ClusterStarter::outdated_daemons() const {
+Result<std::vector<LocalDaemon*>> ClusterStarter::outdated_daemons() const {
   const auto client = open_client();
-  if (!client) return {};
+  if (!client) return client.error();
   std::vector<Endpoint> endpoints;
   if (const auto masters = ask_masters(**client)) {
     for (const MasterInfo& master : *masters) {
@@ -127,6 +126,9 @@ std::vector<LocalDaemon*> ClusterStarter::outdated_daemons() const {
     for (const AgentInfo& agent : *agents) {
       if (agent.is_connected && is_outdated(agent.version)) endpoints.push_back(agent.endpoint);
     }
+  } else if (agents.error().code == Errc::unsupported) {
+    return Error{Errc::unsupported,
+                 agents.error().context + ", as `cluster down` and then `cluster up` do"};
   }
   std::vector<LocalDaemon*> outdated;
   for (auto* daemons : {&cluster_.masters, &cluster_.agents}) {
@@ -285,7 +287,6 @@ Result<void> ClusterStarter::wait_for_agents(CliClient& client) {
   if (cluster_.agents.empty()) return {};
   say("waiting for " + count_of(cluster_.agents.size(), "agent"));
   std::size_t said = 0;
-  int looks_without_address = 0;
   while (true) {
     auto rows = client.agents().get();
     std::vector<std::string> missing;
@@ -299,16 +300,11 @@ Result<void> ClusterStarter::wait_for_agents(CliClient& client) {
       say(fmt::format("  {} of {} registered ({})", there, cluster_.agents.size(), elapsed()));
     }
     said = there;
-    if (missing.empty()) {
-      const bool is_usable = std::ranges::all_of(*rows, has_address);
-      // Masters of an earlier version do not store addresses.
-      if (is_usable || ++looks_without_address > looks_without_address_max) {
-        for (const std::string& name : gone)
-          say("note: " + name + " was declared gone, so it gets no tasks");
-        for (const std::string& note : machine_notes(*rows, cluster_.directory))
-          say("note: " + note);
-        return {};
-      }
+    if (missing.empty() && std::ranges::all_of(*rows, has_address)) {
+      for (const std::string& name : gone)
+        say("note: " + name + " was declared gone, so it gets no tasks");
+      for (const std::string& note : machine_notes(*rows, cluster_.directory)) say("note: " + note);
+      return {};
     }
     auto waited =
         pause(missing.empty() ? "the agents have no addresses"

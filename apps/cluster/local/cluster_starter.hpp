@@ -31,7 +31,8 @@ class ClusterStarter {
   Result<void> bring_up(const LeaderNews&);
 
   // Returns the daemons that run an earlier version than this program, the masters first.
-  std::vector<LocalDaemon*> outdated_daemons() const;
+  // Fails if they are too old to be restarted one at a time.
+  Result<std::vector<LocalDaemon*>> outdated_daemons() const;
   // Starts a running daemon again with this program, and waits as above. Its tasks continue.
   Result<void> restart(LocalDaemon&);
 

@@ -263,7 +263,9 @@ std::size_t say_what_starts(const LocalCluster& cluster, bool is_new) {
 }
 
 Result<void> upgrade_daemons(LocalCluster& cluster, Duration timeout) {
-  for (LocalDaemon* daemon : ClusterStarter(cluster, timeout).outdated_daemons()) {
+  const auto outdated = ClusterStarter(cluster, timeout).outdated_daemons();
+  if (!outdated) return outdated.error();
+  for (LocalDaemon* daemon : *outdated) {
     say(daemon->name + " runs an earlier version: restarting it; tasks keep running");
     if (auto done = ClusterStarter(cluster, timeout).restart(*daemon); !done) return done;
   }
@@ -346,7 +348,9 @@ int cmd_up(const UpOptions& options) {
   say(fmt::format("the cluster is up ({}): masters {}", starter.elapsed(), masters));
   // Whoever stops one daemon at a time decides when the others follow.
   if (alive > 0) {
-    for (const LocalDaemon* daemon : starter.outdated_daemons())
+    const auto outdated = starter.outdated_daemons();
+    if (!outdated) return fail(outdated.error());
+    for (const LocalDaemon* daemon : *outdated)
       complain(daemon->name + " still runs an earlier version; repeat `cluster up` to upgrade it");
   }
   const bool is_complete = start_dependent_services(cluster);

@@ -24,7 +24,7 @@ Result<MasterBackup> make_backup(const MasterBackupCommand& options) {
   const auto client = CliClient::open(options.client);
   if (!client) return client.error();
   auto backup = (*client)->back_up_masters(options.file).get();
-  // A master does not name the keys if it lags, or is of an earlier version.
+  // A master does not name the keys if it lags.
   if (backup && !backup->secrets_keys) backup->secrets_keys = secrets_keys_in_backup(options.file);
   return backup;
 }

@@ -243,7 +243,7 @@ int cmd_agents(const AgentsOptions& options) {
   if (!client) return fail(client.error());
   auto agents = (*client)->agents().get();
   if (!agents) return fail(agents.error());
-  // An earlier version of the masters knows no reservations.
+  // The caller may lack the right to see reservations.
   if (const auto reserved = (*client)->reservations().get()) note_reservations(*agents, *reserved);
   print(options.features ? features_of(*agents) : list_of(*agents, wall_now()), options.json);
   return 0;

@@ -72,7 +72,7 @@ Result<void> check_no_job_files(const Credentials& credentials, const std::strin
                                            "drain --wait 10m {}`, or confirm with --yes",
                                            status->job_files, agent)};
   }
-  // Masters of version 1.0 refuse the question, and all refuse a revoked machine.
+  // The masters refuse the question of a revoked machine.
   const Errc code = status.error().code;
   if (is_forced || code == Errc::permission || code == Errc::not_found) return {};
   if (const auto fresh = credentials.refresh(); !fresh && fresh.error().code == Errc::permission)

@@ -23,7 +23,7 @@ from pylibcluster._discovery import Target
 from pylibcluster._errors import Cancelled, ClusterError
 from pylibcluster._link import CHOOSE, CONNECT, WAIT, Link, exception_of
 from pylibcluster._sending import Modules, by_value, size_of
-from pylibcluster._submitter import choose_project, submit_compatibly
+from pylibcluster._submitter import choose_project
 from pylibcluster._worker import Pickled, unpickled
 from pylibcluster.api import AgentInfo, JobHandle, JobSpec
 
@@ -225,7 +225,7 @@ class Pool:
 
     async def _run_job(self, spec: JobSpec) -> None:
         count = spec.stages[0].instances
-        job = await submit_compatibly(self._client, spec)
+        job = await self._client.submit(spec)
         ended = asyncio.create_task(self._follow(job, count > 1))
         showing = asyncio.create_task(self._show())
         await self._over.wait()

@@ -15,7 +15,7 @@ from collections.abc import AsyncIterator, Callable
 from pylibcluster import api
 from pylibcluster._client import Client
 from pylibcluster._discovery import Target
-from pylibcluster._errors import ClusterError, InvalidArgument, NoLeader, NotFound, Overloaded, TimedOut, Unsupported
+from pylibcluster._errors import ClusterError, NoLeader, NotFound, Overloaded, TimedOut
 from pylibcluster._runtime import Runtime
 
 ABANDON_AFTER = "2m"
@@ -26,15 +26,6 @@ REPEAT_INTERVAL = 300  # For equal warnings.
 WATCHES_MAX = 64  # Each takes a place in the leader's queue of requests, so further jobs are polled.
 LAST_LINES, LAST_BYTES = 20, 8192
 TRANSIENT_ERRORS = (NoLeader, Overloaded, TimedOut)
-
-
-async def submit_compatibly(client: Client, spec: api.JobSpec) -> api.JobHandle:
-    """Removes `abandon_after` from the spec if masters of an earlier version refuse it."""
-    if spec.settings.abandon_after:
-        with contextlib.suppress(InvalidArgument, Unsupported):  # Other causes fail again below.
-            return await client.submit(spec)
-        spec.settings = dataclasses.replace(spec.settings, abandon_after=0)
-    return await client.submit(spec)
 
 
 def has_ended(job: api.JobInfo) -> bool:
@@ -61,7 +52,6 @@ class Submitter:
         self._runtime: Runtime | None = None
         self._secrets: list[str] = []
         self._watches = 0
-        self._has_old_masters = False  # Finding that out may take a request's whole timeout.
         self._asked_at = -math.inf
         self._warned_at: dict[str, float] = {}
 
@@ -108,15 +98,10 @@ class Submitter:
         """Starts exactly one job, also across an outage of the masters, and returns its id."""
         stem = re.sub(r"[^A-Za-z0-9_]+", "-", spec.name)[:40].strip("-_") or "job"
         spec = dataclasses.replace(spec, id=f"{stem}-{secrets.token_hex(6)}")
-        wanted = spec.settings
-        if self._has_old_masters:
-            spec.settings = dataclasses.replace(wanted, abandon_after=0)
         end = time.monotonic() + outage_max
         while True:
             try:
-                job = await submit_compatibly(self.client, spec)
-                self._has_old_masters = spec.settings != wanted
-                return job.id
+                return (await self.client.submit(spec)).id
             except TRANSIENT_ERRORS as error:
                 if time.monotonic() > end:
                     raise

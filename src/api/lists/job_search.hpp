@@ -1,4 +1,4 @@
-// Applies the filters of a search for jobs: in the leader, or in the client of an older one. Pure.
+// Applies the filters of a search for jobs. Pure.
 #pragma once
 
 #include <cstdint>

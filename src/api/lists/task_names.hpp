@@ -1,5 +1,4 @@
-// Decides which task a user means by a name. The leader applies these rules, and so do the clients
-// of older masters. Pure.
+// Decides which task a user means by a name. Pure.
 #pragma once
 
 #include <optional>

@@ -119,8 +119,6 @@ Op<GrantRecord> edit_grant(Call call, GrantEdit edit, GrantRecord change, Change
     }
     change.id = grant_id(change);
   }
-  const auto status = co_await call.ask<wire::MasterStatus>(wire::GetStatus());
-  if (!status) co_return status.error();
   const GrantRecord missing;
   while (true) {
     const auto before = co_await list_grants(call);
@@ -129,9 +127,7 @@ Op<GrantRecord> edit_grant(Call call, GrantEdit edit, GrantRecord change, Change
     auto next = edited_grant(stored != nullptr ? *stored : missing, edit, change,
                              !options.idempotency_key.empty());
     if (!next) co_return next;
-    if (status->format >= registry::format_of_guards) {
-      options.expected_revision = stored != nullptr ? registry::revision_of(*stored) : 0;
-    }
+    options.expected_revision = stored != nullptr ? registry::revision_of(*stored) : 0;
     const wire::ReceiptWish wish{.call = key.call, .note = note_of(*next), .wants_row = true};
     const auto done = co_await commit(call, request_to_store(*next), options, wish);
     if (!done && done.error().code == Errc::conflict) continue;

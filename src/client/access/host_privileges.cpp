@@ -19,12 +19,9 @@ Op<HostPrivilegeReport> get_host_privileges(Call call) {
 }  // namespace
 
 Op<PermissionCheck> check_host_right(Call call, AccessObject object) {
-  const auto is_known = co_await masters_know(call, wire::GetHostPrivileges());
-  if (!is_known) co_return is_known.error();
-  const wire::CheckAccess query{.right = *is_known ? Right::host : Right::view, .object = object};
-  auto answer = co_await call.ask<wire::AccessAnswer>(query);
+  const wire::CheckAccess query{.right = Right::host, .object = object};
+  const auto answer = co_await call.ask<wire::AccessAnswer>(query);
   if (!answer) co_return answer.error();
-  if (!*is_known) answer->refusal.clear();
   co_return PermissionCheck{.is_allowed = answer->refusal.empty(),
                             .is_enforced = answer->is_enforced,
                             .reason = answer->refusal};

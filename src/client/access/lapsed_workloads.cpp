@@ -11,10 +11,6 @@ namespace cluster::calls {
 namespace {
 
 Op<std::vector<LapsedWorkload>> get_lapsed_workloads(Call call) {
-  // Removing a user must not wait for the masters' upgrade.
-  const auto is_known = co_await masters_know(call, wire::GetLapsedWorkloads());
-  if (!is_known) co_return is_known.error();
-  if (!*is_known) co_return wire::old_format_error();
   auto answer = co_await call.ask<wire::LapsedWorkloadRows>(wire::GetLapsedWorkloads());
   if (!answer) co_return answer.error();
   co_return std::move(answer->rows);

@@ -83,16 +83,11 @@ Op<std::vector<SecretInfo>> reseal_all_secrets(Call call) {
     // It may have been removed since the list was made.
     if (!done && done.error().code != Errc::not_found) co_return done.error();
   }
-  // The same key encrypts that of the cluster's own CA. Older masters have no such CA.
-  const auto status = co_await call.ask<wire::MasterStatus>(wire::GetStatus());
-  if (!status) co_return status.error();
-  if (status->format >= registry::format_of_guards) {
-    const wire::ChangeAuthorityRequest request{.reseals = true};
-    const auto done = co_await call.ask<void>(request);
-    if (!done && done.error().code != Errc::not_found && done.error().code != Errc::permission) {
-      co_return done.error();
-    }
-  }
+  // The same key encrypts that of the cluster's own CA.
+  const wire::ChangeAuthorityRequest request{.reseals = true};
+  const auto done = co_await call.ask<void>(request);
+  if (!done && done.error().code != Errc::not_found && done.error().code != Errc::permission)
+    co_return done.error();
   co_return co_await list_secrets(call);
 }
 

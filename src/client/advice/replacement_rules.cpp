@@ -23,11 +23,8 @@ bool is_lost_request(const Error& error) {
 
 }  // namespace
 
-ReplacementRules::ReplacementRules(std::string agent, ReplaceMachineOptions options,
-                                   bool has_staged_restores)
-    : agent_(std::move(agent)),
-      options_(std::move(options)),
-      has_staged_restores_(has_staged_restores) {}
+ReplacementRules::ReplacementRules(std::string agent, ReplaceMachineOptions options)
+    : agent_(std::move(agent)), options_(std::move(options)) {}
 
 Result<ReplacementStep> ReplacementRules::next_step(const Result<wire::AdminBody>& response) {
   if (!response) return on_error(response.error());
@@ -109,8 +106,7 @@ ReplacementRules::Next ReplacementRules::on_volumes(const VolumeProtectionList& 
     if (row.agent != agent_) continue;
     auto known = std::ranges::find_if(volumes_, [&](const Volume& one) { return one.is(row); });
     if (known == volumes_.end()) known = volumes_.insert(known, {.row = row});
-    if (known->progress == Progress::settled || (has_staged_restores_ && is_pending(*known)))
-      continue;
+    if (known->progress == Progress::settled || is_pending(*known)) continue;
     ReplaceMachineOptions bounded = options_;
     bounded.not_before = std::max(options_.not_before, known->not_before);
     known->row = row;
@@ -123,14 +119,11 @@ ReplacementRules::Next ReplacementRules::on_volumes(const VolumeProtectionList& 
 
 ReplacementRules::Next ReplacementRules::proceed() {
   using Kind = ReplacementStep::Kind;
-  const bool needs_format =
-      options_.replicas == ReplicaRestore::all || options_.replicas == ReplicaRestore::copy;
-  if (needs_format && !has_staged_restores_) return wire::old_format_error();
   for (current_ = 0; current_ < volumes_.size(); ++current_) {
     Volume& volume = volumes_[current_];
     if (volume.progress != Progress::unchecked) continue;
     phase_ = Phase::check;
-    if (has_staged_restores_ && !lost_.connected && volume.info.action != LostVolumeAction::keep)
+    if (!lost_.connected && volume.info.action != LostVolumeAction::keep)
       return ReplacementStep{Kind::ask, wire::PlanVolumeRecovery{request_for(volume)}};
     volume.progress = Progress::checked;
     volume.has_restore = volume.is_requested = volume.info.action == LostVolumeAction::restore;
@@ -147,7 +140,6 @@ ReplacementRules::Next ReplacementRules::proceed() {
   }
   if (failure_) return *failure_;
   phase_ = Phase::survey;
-  if (!has_staged_restores_) return on_restores({});
   return ReplacementStep{Kind::ask, wire::GetVolumeRestores()};
 }
 
@@ -174,13 +166,6 @@ std::optional<Error> ReplacementRules::refusal() const {
 }
 
 wire::RecoverVolumeRequest ReplacementRules::request_for(const Volume& volume) const {
-  // Older leaders know no bounds, so those were checked here just before.
-  if (!has_staged_restores_)
-    return recovery_request(volume.row,
-                            {.to = options_.to,
-                             .allow_empty = options_.allow_empty || gives_volumes_up(),
-                             .force = true},
-                            wire::ExpectedSource::any);
   // An instance that has fetched the data of the others must not begin once more.
   return recovery_request(
       volume.row,
@@ -325,11 +310,7 @@ ReplacementRules::Next ReplacementRules::on_restores(const VolumeRestoreList& li
   }
   if (lost_.record.state == AgentRecord::State::gone) return ReplacementStep();
   phase_ = Phase::removal;
-  if (has_staged_restores_)
-    return ReplacementStep{ReplacementStep::Kind::change, wire::RemoveLostAgent{agent_}};
-  return ReplacementStep{
-      ReplacementStep::Kind::change,
-      wire::ChangeAgentRequest{.agent = AgentId(agent_), .to = wire::ChangeAgentRequest::Gone()}};
+  return ReplacementStep{ReplacementStep::Kind::change, wire::RemoveLostAgent{agent_}};
 }
 
 }  // namespace cluster::calls

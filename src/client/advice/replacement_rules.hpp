@@ -25,8 +25,7 @@ struct ReplacementStep {
 
 class ReplacementRules {
  public:
-  // `has_staged_restores` says whether the state has `format_of_staged_restores`.
-  ReplacementRules(std::string agent, ReplaceMachineOptions, bool has_staged_restores = true);
+  ReplacementRules(std::string agent, ReplaceMachineOptions);
 
   ReplacementStep first_step() { return survey(); }
   // Takes the response to the latest step, which may be a `wire::Failure`. An error is the end.
@@ -72,7 +71,6 @@ class ReplacementRules {
 
   std::string agent_;
   ReplaceMachineOptions options_;
-  bool has_staged_restores_;
   Phase phase_ = Phase::survey;
   wire::AgentRows agents_;
   wire::AgentRow lost_;

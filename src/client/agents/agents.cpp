@@ -149,12 +149,9 @@ bool note_needed_backups(const VolumeProtectionList& list, DrainStatus& status) 
   return is_moving;
 }
 
-// Yields an empty list if the masters know no backups, or the caller may not see them.
+// Yields an empty list if the masters lack the feature, or the caller may not see them.
 Op<VolumeProtectionList> backups_for_drain(Call call) {
   const wire::GetVolumeProtection query;
-  const auto is_known = co_await masters_know(call, query);
-  if (!is_known) co_return is_known.error();
-  if (!*is_known) co_return VolumeProtectionList();
   auto list = co_await call.ask<VolumeProtectionList>(query);
   if (!list && (list.error().code == Errc::permission || is_feature_missing(list.error())))
     co_return VolumeProtectionList();
@@ -164,8 +161,6 @@ Op<VolumeProtectionList> backups_for_drain(Call call) {
 // An agent's certificate may ask only for the files of jobs on that agent. Others get `denial`.
 Op<DrainStatus> get_own_drain_status(Call call, std::string id, Error denial) {
   const wire::GetJobFiles query{id};
-  const auto is_known = co_await masters_know(call, query);
-  if (is_known ? !*is_known : is_known.error().code == Errc::permission) co_return denial;
   const auto files = co_await call.ask<wire::JobFileHolders>(query);
   if (!files && files.error().code == Errc::permission) co_return denial;
   if (!files) co_return files.error();

@@ -59,26 +59,6 @@ Op<RoleInfo> change_role(Call call, Result<wire::AdminBody> request, RoleInfo re
   co_return unreadable_result(role.error());
 }
 
-// Older masters replace all amounts, so the client adds those that stay.
-Op<RoleInfo> change_quota(Call call, Result<wire::AdminBody> request, RoleInfo requested,
-                          ChangeOptions options) {
-  if (!request) co_return request.error();
-  wire::SetQuotaRequest set = request->get<wire::SetQuotaRequest>();
-  Result<bool> is_known = true;
-  if (set.keeps_others) is_known = co_await masters_know(call, *request);
-  if (!is_known) co_return is_known.error();
-  if (!*is_known) {
-    const auto role = co_await get_role(call, set.role);
-    if (!role && role.error().code != Errc::not_found) co_return role.error();
-    const RoleInfo present = role ? *role : RoleInfo();
-    set.guarantee = operators::changed_amounts(present.guarantee, set.guarantee);
-    set.limit = operators::changed_amounts(present.limit, set.limit);
-    set.keeps_others = false;
-    request = wire::AdminBody(std::move(set));
-  }
-  co_return co_await change_role(call, request, requested, options);
-}
-
 wire::SetQuotaRequest quota_removal(std::string role) {
   return {.role = std::move(role), .sets_class = true, .sets_priority = true};
 }
@@ -160,23 +140,10 @@ Op<std::vector<AgentReservation>> list_reservations(Call call, std::string withi
 
 Op<AgentReservation> create_reservation(Call call, BookingRecord booking, ChangeOptions options) {
   const wire::ChangeBookingRequest request{.booking = booking, .wants_record = true};
-  const auto response = co_await call.change<wire::AdminBody>(request, options);
-  if (!response) co_return response.error();
-  const auto* created = response->get_if<wire::BookingRows>();
-  if (created != nullptr && !created->rows.empty())
-    co_return operators::info_of(created->rows.front());
-
-  // Older masters do not return the record, so it is the newest one that matches.
-  auto all = co_await list_reservations(call, booking.role);
-  if (!all && all.error().code != Errc::permission) co_return unreadable_result(all.error());
-  AgentReservation newest = operators::info_of(booking);
-  if (!all) co_return newest;
-  for (AgentReservation& one : *all) {
-    const bool matches =
-        one.role == booking.role && (booking.name.empty() || one.name == booking.name);
-    if (matches && one.created_at >= newest.created_at) newest = std::move(one);
-  }
-  co_return newest;
+  const auto created = co_await call.change<wire::BookingRows>(request, options);
+  if (!created) co_return created.error();
+  if (created->rows.empty()) co_return Error{Errc::protocol, "the response has no reservation"};
+  co_return operators::info_of(created->rows.front());
 }
 
 }  // namespace
@@ -205,7 +172,7 @@ Op<RoleInfo> Client::set_quota(std::string role, QuotaChange quota, ChangeOption
   if (quota.guarantee) requested.guarantee = std::move(*quota.guarantee);
   if (quota.limit) requested.limit = std::move(*quota.limit);
   auto request = calls::quota_request(requested, quota, options.force);
-  return calls::start(*this, calls::change_quota, std::move(request), std::move(requested),
+  return calls::start(*this, calls::change_role, std::move(request), std::move(requested),
                       std::move(options));
 }
 

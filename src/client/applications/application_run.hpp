@@ -138,17 +138,6 @@ Result<BatchStart> start_batch(ApplicationRun&, const ApplicationJob&, JobSpec);
 // Returns the id of the batch that has succeeded with this spec, or an empty one.
 Result<std::string> unchanged_batch(const ApplicationRun&, const ApplicationJob&, const JobSpec&);
 
-// earlier_nodes.cpp
-
-// Returns the host name of an agent that runs images, but lacks the feature; empty if none is seen.
-Result<std::string> agent_without_feature(const ApplicationRun&, const std::string& feature);
-// While an agent does not support `file_owner`, no job gains it, and a warning says so.
-Result<void> withhold_file_owners(ApplicationRun&);
-// Leaves out `in_place` until all masters know it.
-Result<void> adapt_to_earlier_masters(ApplicationRun&);
-// Fails if such masters would discard the files of a service that is only converted differently.
-Result<void> check_masters_keep_files(ApplicationRun&);
-
 // earlier_conversions.cpp
 
 // Returns the paths at which a deployment would add volumes of the image.
@@ -200,6 +189,8 @@ ImagePins image_pins_of(const ApplicationRun&, const ApplicationJob&);
 JobSpec with_image_digests(const ApplicationRun&, const ApplicationJob&, JobSpec);
 // Does so for a batch, which cannot carry pins. It warns instead if an agent accepts no digests.
 Result<JobSpec> with_batch_digests(ApplicationRun&, const ApplicationJob&, JobSpec);
+// Returns the host name of an agent that runs images, but lacks the feature; empty if none is seen.
+Result<std::string> agent_without_feature(const ApplicationRun&, const std::string& feature);
 // Lists the digests with which a batch would run. The text is empty if one is unknown.
 std::string batch_images_note(const ApplicationRun&, const ApplicationJob&);
 

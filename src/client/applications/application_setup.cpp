@@ -8,6 +8,7 @@
 
 #include "api/model/host_privileges.hpp"
 #include "api/wire/access_messages.hpp"
+#include "api/wire/service_messages.hpp"
 #include "base/reasons/statement.hpp"
 #include "base/task/permitted_host_users.hpp"
 #include "base/task/task_needs.hpp"
@@ -307,6 +308,21 @@ Result<void> attempt_preparation(ApplicationRun& run, Result<void> (*step)(Appli
   return done;
 }
 
+// Only for 1.1.0: its masters do not know `in_place`. Delete this step.
+Result<void> adapt_to_earlier_masters(ApplicationRun& run) {
+  for (ApplicationJob& job : run.spec.jobs) {
+    bool& in_place = job.spec.service_settings.deployment.in_place;
+    if (!in_place) continue;
+    wire::DeployRequest request;
+    request.settings.deployment.in_place = true;
+    const auto is_known = masters_know(run.call, std::move(request)).get();
+    if (!is_known) return is_known.error();
+    if (*is_known) break;
+    in_place = false;
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<void> ApplicationRun::set_notes(std::map<std::string, std::string> changed) {
@@ -362,7 +378,6 @@ Result<void> prepare_application(ApplicationRun& run) {
                                                                 select_requested_jobs,
                                                                 collect<check_external_volumes>,
                                                                 collect<check_initial_files>,
-                                                                withhold_file_owners,
                                                                 adapt_to_earlier_masters,
                                                                 collect<check_host_permission>,
                                                                 collect<provide_application_ports>,
@@ -376,7 +391,6 @@ Result<void> prepare_application(ApplicationRun& run) {
                                                                 warn_of_differing_owners,
                                                                 mount_covered_volumes,
                                                                 check_unsaved_files,
-                                                                check_masters_keep_files,
                                                                 store_application_secrets,
                                                                 look_up_private_images,
                                                                 note_image_digests,

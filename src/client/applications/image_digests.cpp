@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/wire/resource_messages.hpp"
+#include "base/task/task_needs.hpp"
 #include "client/applications/application_run.hpp"
 #include "client/applications/service_states.hpp"
 #include "client/teams/service_order.hpp"
@@ -162,6 +164,18 @@ JobSpec with_image_digests(const ApplicationRun& run, const ApplicationJob& job,
   const std::vector<AgentFeature> features{{.name = std::string(feature_image_digests)}};
   for (StageSpec& stage : spec.stages) apply_pins(stage.settings, pins, features);
   return spec;
+}
+
+Result<std::string> agent_without_feature(const ApplicationRun& run, const std::string& feature) {
+  const auto agents = run.call.ask<wire::AgentRows>(wire::GetAgents()).get();
+  if (!agents && agents.error().code != Errc::permission) return agents.error();
+  if (!agents) return std::string();
+  for (const wire::AgentRow& agent : agents->rows) {
+    if (agent.connected && unmet_need({"image"}, agent.features).empty() &&
+        !unmet_need({feature}, agent.features).empty())
+      return agent.record.hostname;
+  }
+  return std::string();
 }
 
 Result<JobSpec> with_batch_digests(ApplicationRun& run, const ApplicationJob& job, JobSpec spec) {

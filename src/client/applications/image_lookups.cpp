@@ -78,8 +78,7 @@ std::string planned_digest(const ChangePlan& plan, const std::string& tag) {
   return {};
 }
 
-// The agents of a service may have credentials that others lack, and masters of release 1.0 report
-// only the digests that differ from those of a deployed service.
+// The agents of a service may have credentials that others lack.
 Result<void> look_up_through_service(const ApplicationRun& run, TagLookup& lookup) {
   const auto known = run.tags.find(lookup.tag);
   if (known == run.tags.end() || known->second.services.empty()) return {};

@@ -47,6 +47,7 @@ class ProjectStop {
     }
     if (settings.every_agent)
       project_.failures.emplace(name, "it has every_agent, so only its removal stops it");
+    // Only for 1.1.0: its masters scale a stopped service up again. Delete this failure.
     if (scales_from_zero(row) &&
         !await_format(project_.call, registry::format_of_safe_defaults).get())
       project_.failures.emplace(name,

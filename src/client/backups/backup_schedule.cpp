@@ -1,8 +1,6 @@
 #include "client/backups/backup_schedule.hpp"
 
-#include "api/rules/backup_support.hpp"
 #include "api/wire/backup_messages.hpp"
-#include "api/wire/member_messages.hpp"
 #include "client/start.hpp"
 
 namespace cluster::calls {
@@ -37,25 +35,7 @@ Op<BackupSchedule> wait_backup_call(Call call, BackupSchedule before) {
 
 }  // namespace
 
-Op<void> await_backup_support(Call call) {
-  const wire::GetStatus request;
-  for (const Time deadline = call.host().now() + call.timeout();;) {
-    const auto status = co_await call.ask<wire::MasterStatus>(request);
-    if (!status) co_return status.error();
-    if (status->format >= wire::descriptor_of(wire::GetBackupSchedule()).format)
-      co_return Result<void>();
-    if (status->leader) co_return wire::old_format_error();
-    // A master that has just started has not applied its log yet.
-    if (call.host().now() >= deadline) co_return Error{Errc::no_leader, "no master leads"};
-    const auto slept = co_await call.sleep(backup_poll_interval);
-    if (!slept) co_return slept;
-  }
-}
-
 Op<BackupSchedule> get_backup_schedule(Call call) {
-  const auto supported = co_await await_backup_support(call);
-  if (!supported && supported.error().code != Errc::unsupported) co_return supported.error();
-  if (!supported) co_return operators::no_backup_schedule();
   const wire::GetBackupSchedule request;
   co_return co_await call.ask<BackupSchedule>(request);
 }

@@ -6,11 +6,7 @@
 
 namespace cluster::calls {
 
-// Earlier masters close the connection on requests about backups. Fails with `unsupported` as soon
-// as one of them leads.
-Op<void> await_backup_support(Call);
-
-// Fails with `not_found` if there is none, also with masters of earlier versions.
+// Fails with `not_found` if there is none.
 Op<BackupSchedule> get_backup_schedule(Call);
 
 }  // namespace cluster::calls

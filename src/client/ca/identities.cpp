@@ -20,18 +20,8 @@ constexpr Duration authority_poll_interval = std::chrono::milliseconds(200);
 constexpr std::array authority_settings{&AuthoritySettings::certificate_lifetime,
                                         &AuthoritySettings::renewal_grace};
 
-// Masters of earlier versions close the connection on these requests, so this asks them first.
-Op<wire::AdminBody> ask_authority(Call call, wire::AdminBody request, ChangeOptions options) {
-  const auto status = co_await call.ask<wire::MasterStatus>(wire::GetStatus());
-  if (!status) co_return status.error();
-  if (status->format == 0)
-    co_return Error{Errc::unsupported,
-                    "the masters are too old to have a CA of their own; upgrade them"};
-  co_return co_await call.change<wire::AdminBody>(request, options);
-}
-
 Response<wire::AuthorityAnswer> read_authority(const Call& call, wire::GetAuthority query = {}) {
-  return Response<wire::AuthorityAnswer>(ask_authority(call, query, {}));
+  return call.ask<wire::AuthorityAnswer>(query);
 }
 
 // Limits the rights to the role and the project, in the same way as `Client::grant`.
@@ -107,7 +97,7 @@ Op<std::vector<JoinTokenInfo>> list_join_tokens(Call call) {
 }
 
 Op<void> remove_join_token_call(Call call, wire::AdminBody request, ChangeOptions options) {
-  co_return co_await Response<void>(ask_authority(call, request, options));
+  co_return co_await call.change<void>(request, options);
 }
 
 Op<std::vector<IdentityInfo>> list_identities(Call call) {
@@ -179,7 +169,7 @@ Op<AuthorityInfo> change_authority(Call call, wire::AdminBody request, ChangeOpt
     if (auto is_private = call.check_privacy("the CA's key"); !is_private)
       co_return is_private.error();
   }
-  const auto done = co_await ask_authority(call, request, options);
+  const auto done = co_await call.change<void>(request, options);
   if (!done) co_return done.error();
   auto authority = co_await describe_authority(call, false);
   if (!authority) co_return authority;

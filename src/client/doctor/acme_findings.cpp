@@ -30,9 +30,6 @@ Finding finding_of_order(const std::string& host, const std::string& ca, const s
 Op<std::vector<Finding>> check_acme_orders(Call call) {
   std::vector<Finding> findings;
   wire::GetAcmeSecret reason;
-  const auto is_known = co_await masters_know(call, reason);
-  if (!is_known) co_return is_known.error();
-  if (!*is_known) co_return findings;
   const wire::GetInstances request{.exposed = true, .routes = true};
   const auto routes = co_await call.ask<wire::InstanceRows>(request);
   if (!routes) co_return routes.error();

@@ -146,7 +146,7 @@ Op<void> examine_masters(Call call, Evidence* seen) {
     if (source->status.now != WallTime()) seen->now = source->status.now;
     const wire::CheckAccess query{.right = Right::view};
     const auto access = co_await call.ask<wire::AccessAnswer>(query);
-    if (access) seen->refusal = access->refusal;  // Masters of earlier versions know no rights.
+    if (access) seen->refusal = access->refusal;
     if (!access && access.error().code == Errc::permission) seen->refusal = access.error().context;
   }
   const auto known = co_await call.ask_at<wire::MembersAnswer>(source->address, wire::GetMembers(),
@@ -227,10 +227,7 @@ Op<void> examine_volumes(Call call, Evidence* seen) {
   if (protection) seen->protection = *protection;
   if (!protection) note_failed_check("the backups of volumes", protection.error(), *seen);
   const wire::GetVolumeRestores query;
-  const auto is_known = co_await masters_know(call, query);
-  if (!is_known) co_return is_known.error();
-  // A leader that does not date its list knows no restores.
-  if (*is_known && protection && protection->at != WallTime()) {
+  if (protection) {
     const auto restores = co_await call.ask<VolumeRestoreList>(query);
     if (restores) seen->restores = *restores;
     if (!restores) note_failed_check("the restores", restores.error(), *seen);

@@ -14,6 +14,7 @@
 #include "client/lookups/feature_objects.hpp"
 #include "client/lookups/ingress_routes.hpp"
 #include "client/lookups/service_reach.hpp"
+#include "client/tasks/task_finder.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::calls {
@@ -118,8 +119,8 @@ void look_at_old_ports(const JobSpec& job, const wire::InstanceRow& row,
 
 // The instances of a version run the same program, so one of them stands for all.
 Op<void> look_at_old_listeners(Call call, JobSpec job, std::vector<Finding>* findings) {
-  const wire::GetTasks get{.job = job.id, .ended = false};
-  const auto tasks = co_await call.ask<wire::TaskRows>(get);
+  const wire::SearchTasks get{.job = job.id, .ended = false};
+  const auto tasks = co_await select_tasks(call, get);
   if (!tasks) co_return tasks.error();
   const TaskSettings& settings = job.stages.front().settings;
   const auto task = std::ranges::find_if(tasks->rows, [&](const wire::TaskRow& one) {

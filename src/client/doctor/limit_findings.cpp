@@ -53,9 +53,6 @@ void look_at_team_share(const ShareUsage& share, std::vector<Finding>& findings)
 Op<std::vector<Finding>> check_shared_limits(Call call) {
   std::vector<Finding> findings;
   const wire::GetLimits query;
-  const auto is_known = co_await masters_know(call, query);
-  if (!is_known) co_return is_known.error();
-  if (!*is_known) co_return findings;
   const auto list = co_await call.ask<LimitList>(query);
   if (!list) co_return list.error();
   for (const LimitInfo& limit : list->limits) look_at_cluster_limit(limit, list->shares, findings);

@@ -53,9 +53,6 @@ Finding finding_of_migration(const MigrationInfo& info, WallTime now) {
 Op<std::vector<Finding>> check_migrations(Call call) {
   std::vector<Finding> findings;
   const wire::GetMigrations request;
-  const auto is_known = co_await masters_know(call, request);
-  if (!is_known) co_return is_known.error();
-  if (!*is_known) co_return findings;
   const auto migrations = co_await call.ask<wire::MigrationRows>(request);
   if (!migrations) co_return migrations.error();
   for (const wire::MigrationRow& row : migrations->rows) {

@@ -113,9 +113,6 @@ Op<std::vector<Finding>> check_quota_names(Call call) {
 Op<std::vector<Finding>> check_team_ports(Call call) {
   std::vector<Finding> findings;
   const wire::GetTeams request;
-  const auto is_known = co_await masters_know(call, request);
-  if (!is_known) co_return is_known.error();
-  if (!*is_known) co_return findings;
   auto teams = co_await call.ask<wire::TeamRows>(request);
   if (!teams) co_return teams.error();
   if (teams->rows.empty()) co_return findings;

@@ -24,9 +24,6 @@ Finding finding_of_empty_team(const wire::TeamRow& team) {
 Op<std::vector<Finding>> check_team_removals(Call call) {
   std::vector<Finding> findings;
   const wire::GetTeams request;
-  const auto is_known = co_await masters_know(call, request);
-  if (!is_known) co_return is_known.error();
-  if (!*is_known) co_return findings;
   const auto teams = co_await call.ask<wire::TeamRows>(request);
   if (!teams) co_return teams.error();
   for (const wire::TeamRow& team : teams->rows) {

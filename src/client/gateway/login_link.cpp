@@ -21,9 +21,6 @@ Op<LoginLink> make_login_link(Call call, LoginLinkOptions options) {
   if (!status) co_return status.error();
   if (status->http.empty())
     co_return Error{Errc::not_found, "the master serves no web UI; start it with --http"};
-  if (status->format == 0)
-    co_return Error{Errc::unsupported,
-                    "the master's version has no login links; its web UI is at " + status->http};
   const std::string origin = (status->is_https ? "https://" : "http://") + status->http;
   if (!caller->is_enforced) co_return LoginLink{.url = origin + "/ui/"};
 

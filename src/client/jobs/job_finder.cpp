@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "api/lists/job_lists.hpp"
-#include "api/lists/job_search.hpp"
 #include "api/model/project_scope.hpp"
 #include "api/wire/task_messages.hpp"
 #include "base/reasons/reasons.hpp"
@@ -39,7 +38,9 @@ Error unknown_job_error(const std::vector<JobRecord>& jobs, const std::string& w
           (meant.empty() ? "; `cluster jobs` lists them" : "; did you mean '" + meant + "'?"));
 }
 
-Op<wire::FoundJobs> read_job_pages(Call call, wire::SearchJobs request) {
+}  // namespace
+
+Op<wire::FoundJobs> select_jobs(Call call, wire::SearchJobs request) {
   wire::FoundJobs all;
   for (;;) {
     auto page = co_await call.ask<wire::FoundJobs>(request);
@@ -51,21 +52,6 @@ Op<wire::FoundJobs> read_job_pages(Call call, wire::SearchJobs request) {
   }
   std::ranges::stable_sort(all.jobs, {}, &JobRecord::submitted_at);
   co_return all;
-}
-
-}  // namespace
-
-Op<wire::FoundJobs> select_jobs(Call call, wire::SearchJobs request) {
-  const auto is_known = co_await masters_know(call, request);
-  if (!is_known) co_return is_known.error();
-  if (*is_known) co_return co_await read_job_pages(call, request);
-  const auto all = co_await call.ask<wire::JobRows>(wire::GetJobs());
-  if (!all) co_return all.error();
-  std::vector<const JobRecord*> jobs;
-  for (const JobRecord& job : all->jobs) jobs.push_back(&job);
-  wire::FoundJobs found{.omitted = operators::keep_matching_jobs(jobs, request)};
-  for (const JobRecord* job : jobs) found.jobs.push_back(*job);
-  co_return found;
 }
 
 Op<wire::FoundJobs> jobs_in_scope(const Call& call) {

@@ -13,7 +13,7 @@
 
 namespace cluster::calls {
 
-// Yields the oldest job first. Filters here if the masters are too old for the request.
+// Yields the oldest job first.
 Op<wire::FoundJobs> select_jobs(Call, wire::SearchJobs);
 // Yields all jobs that the call shows.
 Op<wire::FoundJobs> jobs_in_scope(const Call&);

@@ -169,10 +169,7 @@ Op<JobHandle> stop_named_job(Call call, std::string name, bool skips_cleanup,
   if (!handle) co_return handle;
   if (skips_cleanup) {
     const wire::AbortJobRequest request{.job = JobId(handle->id)};
-    // Until all masters know this request, no stop runs a clean-up.
-    const auto is_known = co_await masters_know(call, request);
-    if (!is_known) co_return is_known.error();
-    if (*is_known) co_return co_await commit_with_result(call, request, options, key, *handle);
+    co_return co_await commit_with_result(call, request, options, key, *handle);
   }
   const wire::StopJobRequest stop{.job = JobId(handle->id)};
   co_return co_await commit_with_result(call, stop, options, key, *handle);

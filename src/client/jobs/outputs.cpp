@@ -196,6 +196,7 @@ NoteDownload download_to_note(const JobRecord& job, const wire::AgentRows& agent
 Op<void> note_download(Call call, NoteDownload note, std::string directory) {
   if (note.stages.empty()) co_return Result<void>();
   const wire::NoteDownloadRequest request{std::move(note)};
+  // Only for 1.1.0: its masters do not know the request. Delete this check.
   const auto is_known = co_await masters_know(call, request);
   if (!is_known || !*is_known) co_return Result<void>();
   const std::function<Result<void>()> sync = [&] { return transfers::sync_downloads(directory); };

@@ -66,18 +66,6 @@ Result<JobSpec> spec_to_submit(const Call& call, JobSpec given, const ChangeOpti
   return spec;
 }
 
-Op<bool> leader_knows_await_reader(Call call) {
-  const wire::AdminBody request = wire::GetStatus{};
-  const auto status = co_await call.ask<wire::MasterStatus>(request);
-  if (!status) co_return status.error();
-  const auto leader = std::ranges::find(status->members, status->leader, &wire::MasterRow::id);
-  if (status->leader == status->self || leader == status->members.end())
-    co_return status->knows_await_reader;
-  const auto own =
-      co_await call.ask_at<wire::MasterStatus>(leader->endpoint, request, std::chrono::seconds(1));
-  co_return own ? own->knows_await_reader : status->knows_await_reader;
-}
-
 // Replaces names by ids, and yields the note from which a repetition takes the same ones.
 Op<Bytes> resolve_after_jobs(Call call, JobSpec* spec, ChangeOptions options) {
   if (spec->settings.after_jobs.empty()) co_return Bytes();
@@ -158,12 +146,6 @@ Op<JobHandle> submit_job(Call call, JobSpec given, ChangeOptions options) {
   JobHandle handle{.id = spec->id.value()};
   const auto resolved = co_await resolve_after_jobs(call, &*spec, options);
   if (!resolved) co_return resolved.error();
-  // An earlier leader would wait for an agent that knows this optional setting.
-  if (std::ranges::any_of(spec->stages, &TaskSettings::await_reader, &StageSpec::settings)) {
-    const auto is_known = co_await leader_knows_await_reader(call);
-    if (!is_known) co_return is_known.error();
-    for (StageSpec& stage : spec->stages) stage.settings.await_reader &= *is_known;
-  }
   auto uploaded = co_await upload_files_once(call, *std::move(spec), handle.id, options);
   if (!uploaded) co_return uploaded.error();
   wire::SubmitJobRequest request{.job = jobfile::stored_part(*std::move(uploaded))};

@@ -61,25 +61,14 @@ Op<std::string> get_project_role(Call call, std::string name) {
   co_return project.error();
 }
 
-// Older masters have only the default project, and would close the connection.
 Op<std::vector<ProjectInfo>> list_projects(Call call, wire::GetProjects request) {
-  const auto is_known = co_await masters_know(call, request);
-  if (!is_known) co_return is_known.error();
-  if (!*is_known) {
-    const ProjectInfo only{.name = std::string(default_project)};
-    co_return std::vector<ProjectInfo>(1, only);
-  }
   auto projects = co_await call.ask<wire::ProjectRows>(request);
   if (!projects) co_return projects.error();
   co_return std::move(projects->rows);
 }
 
-// Older masters have no pools, and would close the connection.
 Op<std::vector<PoolInfo>> list_pools(Call call, std::string name) {
   const wire::GetPools request{.name = name};
-  const auto is_known = co_await masters_know(call, request);
-  if (!is_known) co_return is_known.error();
-  if (!*is_known) co_return std::vector<PoolInfo>();
   auto pools = co_await call.ask<wire::PoolRows>(request);
   if (!pools) co_return pools.error();
   co_return std::move(pools->rows);

@@ -36,8 +36,6 @@ void find_shared_routes(std::vector<IngressRouteInfo>& routes) {
 }
 
 std::vector<IngressRouteInfo> route_infos(const wire::InstanceRows& response) {
-  std::map<std::string, std::size_t> ready;  // Older masters send rows instead of targets.
-  for (const wire::InstanceRow& row : response.rows) ready[row.service] += row.is_ready ? 1 : 0;
   std::vector<IngressRouteInfo> routes;
   for (const wire::ExposedService& one : response.exposed) {
     const ExposeSettings& route = one.expose;
@@ -56,7 +54,7 @@ std::vector<IngressRouteInfo> route_infos(const wire::InstanceRows& response) {
            .weight = route.weight,
            .needs_password = !route.auth.empty(),
            .allow_addresses = route.allow_addresses,
-           .ready = static_cast<std::uint32_t>(one.targets.size() + ready[one.service]),
+           .ready = static_cast<std::uint32_t>(one.targets.size()),
            .problem =
                one.problem.empty() ? problem_of_ingresses(route, response.ingresses) : one.problem,
            .certificate_problem = one.failed_orders.contains(lower_case(host))

@@ -8,8 +8,7 @@ namespace cluster::calls {
 Op<std::uint32_t> count_instance_parts(Call call, std::uint32_t tasks_per_part) {
   const auto status = co_await call.ask<wire::MasterStatus>(wire::GetStatus());
   if (!status) co_return status.error();
-  const bool knows_parts = status->format >= wire::descriptor_of(wire::SearchTasks()).format;
-  co_return knows_parts ? status->tasks / tasks_per_part : 0U;
+  co_return status->tasks / tasks_per_part;
 }
 
 }  // namespace cluster::calls

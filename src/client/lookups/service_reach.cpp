@@ -125,7 +125,7 @@ Op<operators::ReachFacts> with_agents_names(Call call, std::set<AgentId> where,
     const wire::AgentRow& agent = *agents[i];
     Response<wire::NameRows> response = std::move(responses[i]);
     auto answer = co_await response;
-    // Agents of an earlier version, and those that the user may not ask, say nothing.
+    // Agents that are unreachable, and those that the user may not ask, say nothing.
     if (!answer) continue;
     // Only root can run tasks as other users.
     facts.agents.push_back({.agent = agent.record.id.value(),

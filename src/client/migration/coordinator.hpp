@@ -70,7 +70,6 @@ class MigrationCoordinator {
     std::string cluster{};
     MigrationRecord record{};
     std::uint64_t revision = 0;
-    std::uint32_t format = 0;
     MigrationState state() const { return record.info.state; }
   };
 

@@ -155,8 +155,7 @@ class MigrationCoordinator::ProjectMove final : private admin::MoveOwner {
   bool stop_tasks() override {
     if (!report_.task.empty())
       return end_round(coordinator_.wait("task " + report_.task + " has not ended"));
-    const bool is_news = source_.state() == State::stopping && !source_.record.has_stopped &&
-                         source_.format >= format_of_migration_details;
+    const bool is_news = source_.state() == State::stopping && !source_.record.has_stopped;
     return !is_news || record_stop();
   }
 

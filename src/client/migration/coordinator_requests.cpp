@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "api/admin/client.hpp"
-#include "api/model/format.hpp"
 #include "api/model/project.hpp"
 #include "api/wire/member_messages.hpp"
 #include "base/reasons/statement.hpp"
@@ -31,12 +30,7 @@ Result<void> MigrationCoordinator::read(Side& side, bool is_urgent) {
     const auto status =
         admin::expect<wire::MasterStatus>(side.site->ask(wire::GetStatus(), is_urgent));
     if (!status) return failure(status.error());
-    // New masters raise the format in their first seconds.
-    if (status->format < registry::format_of_projects)
-      return failure(
-          {status->format == 0 ? Errc::unsupported : Errc::conflict, wire::format_is_too_old});
     side.cluster = to_hex(status->cluster);
-    side.format = status->format;
   }
   auto found = admin::expect<wire::MigrationRows>(
       side.site->ask(wire::GetMigrations{order_.project}, is_urgent));
@@ -86,9 +80,9 @@ Result<wire::ProjectReport> MigrationCoordinator::describe(Side& side, bool with
 Result<wire::ProjectReport> MigrationCoordinator::plan(const wire::ProjectContents& contents) {
   if (auto permitted = check_permissions(contents); !permitted) return permitted.error();
   const std::string lineage = source_.record.is_purged ? "" : source_.record.lineage;
-  const bool awaits_pools = target_.format >= format_of_migration_details;
-  auto planned = admin::expect<wire::ProjectReport>(target_.site->ask(
-      wire::PlanMigration{order_.project, lineage, contents, awaits_pools}, false));
+  const wire::PlanMigration request{
+      .project = order_.project, .lineage = lineage, .contents = contents, .awaits_pools = true};
+  auto planned = admin::expect<wire::ProjectReport>(target_.site->ask(request, false));
   if (!planned) {
     // The target also rejects a project that another operator has just started there.
     const std::uint64_t revision = target_.revision;

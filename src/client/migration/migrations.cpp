@@ -89,9 +89,6 @@ MigrationOrder order_to_abort(std::string project, AbortMigrationOptions options
 
 Result<std::vector<MigrationInfo>> list_migrations(const Call& call) {
   std::vector<MigrationInfo> all;
-  const auto is_known = masters_know(call, wire::GetMigrations()).get();
-  if (!is_known) return is_known.error();
-  if (!*is_known) return all;
   const auto found = call.ask<wire::MigrationRows>(wire::GetMigrations{call.project()}).get();
   if (!found) return found.error();
   for (const wire::MigrationRow& row : found->rows) all.push_back(row.record.info);

@@ -1,12 +1,9 @@
 // `Client::status`: summarizes the whole cluster.
 #include <utility>
 
-#include "api/model/task_counts.hpp"
 #include "api/wire/search_messages.hpp"
-#include "client/jobs/job_finder.hpp"
 #include "client/masters/reports.hpp"
 #include "client/start.hpp"
-#include "client/tasks/task_finder.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -29,32 +26,6 @@ Result<ClusterStatus> status_of_masters(const Result<MasterReports>& reports) {
   return Error{can_elect ? Errc::no_leader : Errc::unreachable, std::move(problem)};
 }
 
-// Counts here if the masters are too old for the request.
-Op<wire::SummaryAnswer> read_summary(Call call) {
-  const wire::GetSummary request{call.project()};
-  const auto is_known = co_await masters_know(call, request);
-  if (!is_known) co_return is_known.error();
-  if (*is_known) co_return co_await call.ask<wire::SummaryAnswer>(request);
-  const auto agents = co_await call.ask<wire::AgentRows>(wire::GetAgents());
-  if (!agents) co_return agents.error();
-  const wire::SearchTasks list{.limit = all_ended_tasks, .project = call.project()};
-  const auto tasks = co_await select_tasks(call, list);
-  if (!tasks) co_return tasks.error();
-  const auto jobs = co_await jobs_in_scope(call);
-  if (!jobs) co_return jobs.error();
-  wire::SummaryAnswer summary;
-  for (const wire::AgentRow& row : agents->rows) wire::add_to_summary(summary, row);
-  for (const wire::TaskRow& row : tasks->rows) {
-    if (!row.agent.empty()) ++summary.tasks[std::string(to_string(row.status.state))];
-  }
-  for (const JobRecord& job : jobs->jobs) {
-    ++summary.jobs[std::string(state_text(job))];
-    const std::uint64_t waiting = job.state == JobState::active ? count_tasks(job).waiting : 0;
-    if (waiting > 0) summary.tasks["waiting"] += waiting;
-  }
-  co_return summary;
-}
-
 Op<ClusterStatus> summarize_cluster(Call call, ClusterStatusOptions query) {
   const Time began = call.host().now();
   Result<ClusterStatus> summary = ClusterStatus();
@@ -67,7 +38,8 @@ Op<ClusterStatus> summarize_cluster(Call call, ClusterStatusOptions query) {
     const auto slept = co_await call.sleep(leader_poll_interval);
     if (!slept) co_return slept.error();
   }
-  auto counts = co_await read_summary(call);
+  const wire::GetSummary request{call.project()};
+  auto counts = co_await call.ask<wire::SummaryAnswer>(request);
   if (!counts) co_return counts.error();
   summary->agents = std::move(counts->agents);
   summary->total = std::move(counts->total);

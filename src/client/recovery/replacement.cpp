@@ -161,12 +161,7 @@ class MachineReplacer {
       if (!target) return target.error();
       options_.to = target->id.value();
     }
-    // Earlier masters would list no volumes.
-    if (auto known = await_format(call_, format_of_volume_backups).get(); !known) return known;
-    const auto has_staged_restores = masters_know(call_, wire::GetVolumeRestores()).get();
-    if (!has_staged_restores) return has_staged_restores.error();
-    if (!plan_.agent.empty())
-      next_ = rules_.emplace(plan_.agent, options_, *has_staged_restores).first_step();
+    if (!plan_.agent.empty()) next_ = rules_.emplace(plan_.agent, options_).first_step();
     return {};
   }
 

@@ -55,7 +55,7 @@ Op<ScheduleInfo> store_schedule(Call call, JobSpec given, ChangeOptions options)
     co_return Error{Errc::invalid_argument,
                     "a schedule needs a name, and times such as \"0 2 * * *\""};
   }
-  // Earlier masters would start the schedule.
+  // Only for 1.1.0: its masters would start the schedule. Delete this check.
   if (given.service_settings.notes.contains(paused_schedule_note)) {
     const auto is_known = co_await await_format(call, registry::format_of_safe_defaults);
     if (!is_known) co_return is_known.error();
@@ -72,21 +72,13 @@ Op<ScheduleInfo> store_schedule(Call call, JobSpec given, ChangeOptions options)
 Op<JobHandle> run_schedule_now(Call call, std::string name, ChangeOptions options) {
   const wire::ChangeScheduleRequest request{
       .name = name, .action = wire::ScheduleAction::run, .wants_run = true};
-  const auto response = co_await call.change<wire::AdminBody>(request, options);
-  if (!response) co_return response.error();
-  std::vector<std::string> runs;
-  if (const auto* rows = response->get_if<wire::ScheduleRows>();
-      rows != nullptr && !rows->rows.empty()) {
-    runs = rows->rows.front().record.runs;
-  } else {  // Older masters do not name the run.
-    const auto now = co_await get_schedule(call, name);
-    if (now) runs = now->runs;
-  }
-  if (runs.empty()) {
+  const auto changed = co_await call.change<wire::ScheduleRows>(request, options);
+  if (!changed) co_return changed.error();
+  if (changed->rows.empty() || changed->rows.front().record.runs.empty()) {
     co_return Error{Errc::failed, "a run of " + name + " has started, but its id is unknown",
                     Outcome::maybe};
   }
-  co_return JobHandle{.id = runs.back()};
+  co_return JobHandle{.id = changed->rows.front().record.runs.back()};
 }
 
 Op<void> drop_schedule(Call call, std::string name, ChangeOptions options) {

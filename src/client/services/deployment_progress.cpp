@@ -122,27 +122,4 @@ bool is_superseded(const ServiceRecord& service, const Deployment& first) {
   return first.instances && first.instances != service.instances;
 }
 
-wire::Deployed infer_change(const ServiceRecord& now) {
-  if (!now.deployment) return {.version = now.current};
-  const DeploymentState state = now.deployment->state;
-  return {.version = now.deployment->to,
-          .is_deploying = true,
-          .is_rolling_back =
-              state == DeploymentState::rolling_back || state == DeploymentState::rolled_back};
-}
-
-wire::Deployed infer_deploy(const std::optional<ServiceRecord>& before, const ServiceRecord& now) {
-  if (!now.deployment) return {.version = now.current, .is_same = now == before};
-  const bool is_new = !before || !before->deployment ||
-                      before->deployment->to != now.deployment->to ||
-                      before->deployment->started_at != now.deployment->started_at;
-  // How an earlier deployment ends or has ended says nothing about this request.
-  const bool is_over =
-      has_ended(now.deployment->state) || now.deployment->state == DeploymentState::rolling_back;
-  const bool has_begun = is_new || !is_over;
-  return {.version = has_begun ? now.deployment->to : now.current,
-          .is_deploying = has_begun,
-          .is_same = now == before};
-}
-
 }  // namespace cluster::calls

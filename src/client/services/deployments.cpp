@@ -59,7 +59,6 @@ Op<Deployment> deploy_service(Call call, JobSpec given, ChangeOptions options, I
   request.images = std::move(pins);
   request.wants_version = true;
   request.is_forced = options.force;
-  // With older masters, only a comparison shows what the request has begun.
   const auto before = co_await get_service_row(call, name);
   if (!before && before.error().code == Errc::no_leader) co_return before.error();
   std::vector<std::string> dropped;
@@ -67,20 +66,13 @@ Op<Deployment> deploy_service(Call call, JobSpec given, ChangeOptions options, I
   const wire::ReceiptWish wish{.note = note_of_lines(dropped)};
   const auto receipt = co_await commit(call, std::move(request), options, wish);
   if (!receipt) co_return receipt.error();
-  const wire::AdminBody response = wire::unpack_response(receipt->response);
-  wire::Deployed deployed;
-  if (const auto* told = response.get_if<wire::Deployed>()) {
-    deployed = *told;
-  } else {
-    const auto now = co_await get_service_row(call, name);
-    if (now)
-      deployed = infer_deploy(before ? std::optional(before->record) : std::nullopt, now->record);
-  }
+  auto deployed = admin::expect<wire::Deployed>(wire::unpack_response(receipt->response));
+  if (!deployed) co_return deployed.error();
   const bool is_repeated = receipt->is_repeated && !options.idempotency_key.empty();
   if (auto noted = lines_of_note(receipt->note); noted && is_repeated) dropped = *std::move(noted);
-  deployed.warnings.insert(deployed.warnings.end(), dropped.begin(), dropped.end());
-  if (is_repeated) co_return co_await repeated_deployment(call, deployment_of(name, deployed));
-  co_return deployment_of(name, deployed);
+  deployed->warnings.insert(deployed->warnings.end(), dropped.begin(), dropped.end());
+  if (is_repeated) co_return co_await repeated_deployment(call, deployment_of(name, *deployed));
+  co_return deployment_of(name, *deployed);
 }
 
 Op<Deployment> change_service(Call call, wire::ChangeServiceRequest request,
@@ -102,10 +94,8 @@ Op<Deployment> commit_service_change(Call call, wire::ChangeServiceRequest reque
     if (!receipt->is_repeated || options.idempotency_key.empty()) co_return deployment;
     co_return co_await repeated_deployment(call, deployment);
   }
-  if (!request.wants_version) co_return deployment_of(request, wire::Deployed());
-  // The master is older, or this has scaled a job that belongs to no service.
-  const auto now = co_await get_service_row(call, request.name);
-  co_return deployment_of(request, now ? infer_change(now->record) : wire::Deployed());
+  // The request has asked for no version, or has scaled a job that belongs to no service.
+  co_return deployment_of(request, wire::Deployed());
 }
 
 Op<Deployment> deployment_in(Call call, std::string service, wire::Receipt receipt) {

@@ -2,7 +2,6 @@
 #include <utility>
 
 #include "api/wire/service_messages.hpp"
-#include "base/reasons/sentences.hpp"
 #include "client/jobs/submit.hpp"
 #include "client/services/deployments.hpp"
 #include "client/start.hpp"
@@ -24,11 +23,7 @@ Op<ChangePlan> plan_change(Call call, std::optional<JobSpec> given, PlanOptions 
     request.deploy = deploy_request_of(*spec);
     request.deploy->images = std::move(pins);
   }
-  // Unlike `ask`, this waits until new masters support the request.
-  const ChangeOptions unconditional;
-  auto plan = co_await call.change<ChangePlan>(std::move(request), unconditional);
-  if (plan) reasons::complete_plan(*plan);
-  co_return plan;
+  co_return co_await call.ask<ChangePlan>(std::move(request));
 }
 
 }  // namespace cluster::calls

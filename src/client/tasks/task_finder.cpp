@@ -44,21 +44,6 @@ void order_task_pages(std::vector<wire::TaskRow>& rows) {
                            [](const wire::TaskRow& row) { return row.status.at; });
 }
 
-Op<wire::TaskRows> select_tasks_here(Call call, wire::SearchTasks request) {
-  const wire::GetTasks list{.job = request.job,
-                            .ended = request.ended,
-                            .limit = request.project.empty() ? request.limit : all_ended_tasks};
-  auto all = co_await call.ask<wire::TaskRows>(list);
-  if (!all) co_return all;
-  std::erase_if(all->rows, [&](const wire::TaskRow& row) {
-    if (!request.running && !row.agent.empty() && !is_terminal(row.status.state)) return true;
-    return !request.project.empty() &&
-           !is_in_project(request.project,
-                          name_in_framework(row.key.framework.value(), row.key.task.value()));
-  });
-  co_return all;
-}
-
 }  // namespace
 
 Op<wire::TaskRows> select_tasks(Call call, wire::SearchTasks request) {
@@ -68,15 +53,7 @@ Op<wire::TaskRows> select_tasks(Call call, wire::SearchTasks request) {
 }
 
 Op<wire::TaskPage> join_task_pages(Call call, wire::SearchTasks request) {
-  const auto is_known = co_await masters_know(call, request);
-  if (!is_known) co_return is_known.error();
   wire::TaskPage all;
-  if (!*is_known) {
-    auto here = co_await select_tasks_here(call, request);
-    if (!here) co_return here.error();
-    all.rows = std::move(here->rows);
-    co_return all;
-  }
   for (;;) {
     auto page = co_await call.ask<wire::TaskPage>(request);
     if (!page) co_return page.error();
@@ -108,13 +85,10 @@ Op<wire::TaskRow> look_up_task(Call call, std::string name, EndedTask ended) {
   if (!is_lookup_miss(one.error())) co_return one.error();
 
   const wire::ResolveTask request{.name = name, .may_have_ended = ended == EndedTask::allowed};
-  const auto is_known = co_await masters_know(call, request);
-  if (!is_known) co_return is_known.error();
-  wire::AdminBody query = request;
-  if (!*is_known) query = wire::GetTasks{.limit = all_ended_tasks};
-  const auto tasks = co_await call.ask<wire::TaskRows>(query);
+  const auto tasks = co_await call.ask<wire::TaskRows>(request);
   if (!tasks) co_return tasks.error();
-  co_return operators::choose_named_task(tasks->rows, request);
+  if (tasks->rows.empty()) co_return Error{Errc::protocol, "the response has no task"};
+  co_return tasks->rows.front();
 }
 
 Op<wire::TaskRow> find_task(Call call, std::string name, EndedTask ended) {

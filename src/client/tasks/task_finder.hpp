@@ -12,13 +12,12 @@
 
 namespace cluster::calls {
 
-inline constexpr std::uint32_t all_ended_tasks = 100'000;  // For `GetTasks::limit`.
+inline constexpr std::uint32_t all_ended_tasks = 100'000;  // For `SearchTasks::limit`.
 
 // Whether the name of a job may stand for a task that has ended.
 enum class EndedTask : std::uint8_t { refused, allowed };
 
-// Reads all pages. With older masters it filters here, and may yield more than `limit` ended tasks
-// of a project.
+// Reads all pages.
 Op<wire::TaskRows> select_tasks(Call, wire::SearchTasks);
 // The same as one page, which also says how many waiting tasks the masters have left out.
 Op<wire::TaskPage> join_task_pages(Call, wire::SearchTasks);

@@ -36,7 +36,7 @@ namespace {
 constexpr Duration project_poll_interval = std::chrono::milliseconds(250);
 
 struct ProjectClosure {
-  // The log position at which the project was closed. Older masters do not tell it.
+  // The log position at which the project was closed. Receipts before format 11 lack it.
   std::optional<std::uint64_t> position{};
   bool is_repeated = false;  // An earlier call with the same idempotency key has closed it.
   bool deletes_backups = false;
@@ -87,12 +87,8 @@ Result<void> stop_project_work(const Call& call, const ProjectClosure& closure,
         !job.spec.service.empty())
       continue;
     // A member's clean-up must not block the removal. Only a batch of several stages has one.
-    const wire::AbortJobRequest request{job.spec.id};
-    const auto aborts =
-        job.stages.size() > 1 ? masters_know(call, request).get() : Result<bool>(false);
-    if (!aborts) return aborts.error();
-    if (*aborts) {
-      requests.emplace_back(request);
+    if (job.stages.size() > 1) {
+      requests.emplace_back(wire::AbortJobRequest{job.spec.id});
     } else {
       requests.emplace_back(wire::StopJobRequest{job.spec.id});
     }
@@ -298,13 +294,6 @@ Result<ProjectClosure> close_project(const Call& call, const CallKey& key,
                                          .action = wire::ProjectAction::remove};
   auto receipt = recall(call, key).get();
   if (!receipt) return receipt.error();
-  if (!key.key.empty() && !call.has_seen_receipts()) {
-    // Older masters reveal a repetition only by accepting it with an impossible revision.
-    const auto probe =
-        call.change<void>(close, {.expected_revision = 0, .idempotency_key = key.key}).get();
-    if (probe) return ProjectClosure{.is_repeated = true};
-    if (probe.error().code != Errc::conflict) return probe.error();
-  }
   if (!receipt->is_repeated) {
     if (auto noted = remember_kept_volumes(call); !noted) return noted.error();
   }
@@ -326,7 +315,7 @@ Result<void> finish_removal(const Call& call, const ProjectClosure& closure, boo
       steps.run({{.round = [&] { return drain_project(steps, call, closure, sequence); }}});
   if (done && deletes && closure.is_repeated && !closure.position) {
     return Error{Errc::unsupported, "this idempotency key has removed a project " + call.project() +
-                                        ", but the masters are too old to tell whether it was this "
+                                        ", but its record does not say whether it was this "
                                         "one; use a new key to delete its data"};
   }
   if (done) revoke_local_mounts(call, call.project());

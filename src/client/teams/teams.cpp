@@ -184,12 +184,7 @@ Result<TeamInfo> set_up_team(const Call& call, const Client& client, const std::
   if (std::string problem = problem_of_team(name, team); !problem.empty())
     return Error{Errc::invalid_argument, std::move(problem)};
   if (auto checked = check_team_founder(client); !checked) return checked.error();
-  const auto has_records = masters_know(call, wire::GetTeams()).get();
-  if (!has_records) return has_records.error();
-  Result<std::string> role = team.role.empty() ? name : team.role;
-  // Older masters cannot store `outranks_others`, so asking them fails before any change.
-  if (*has_records || team.outranks_others.has_value())
-    role = choose_team_role(call, name, team.role);
+  const auto role = choose_team_role(call, name, team.role);
   if (!role) return role.error();
   if (auto checked = check_team_resources(client, *role, team); !checked) return checked.error();
   const auto project = provide_team_project(client, name, *role, team);
@@ -199,7 +194,7 @@ Result<TeamInfo> set_up_team(const Call& call, const Client& client, const std::
                  error.context + "; team " + name + " is incomplete until you create it again",
                  Outcome::maybe, error.reason};
   };
-  if ((*has_records && project->role != "*") || team.outranks_others.has_value()) {
+  if (project->role != "*" || team.outranks_others.has_value()) {
     if (const auto stored = store_team_record(call, *project, team); !stored)
       return incomplete(stored.error());
   }

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "api/wire/backup_messages.hpp"
-#include "client/backups/backup_schedule.hpp"
 #include "client/backups/store/store.hpp"
 #include "client/steps/on_thread.hpp"
 #include "cluster/project_names.hpp"
@@ -14,10 +13,6 @@ namespace {
 
 Result<std::vector<VolumeBackupInfo>> volume_backups_call(const Call& call,
                                                           const std::string& name) {
-  if (const auto supported = await_backup_support(call).get(); !supported) {
-    if (supported.error().code != Errc::unsupported) return supported.error();
-    return std::vector<VolumeBackupInfo>();
-  }
   auto records = call.ask<wire::VolumeBackupRows>(wire::GetVolumeBackups()).get();
   if (!records) return records.error();
   std::erase_if(records->rows, [&](const VolumeBackupInfo& row) {
@@ -56,9 +51,6 @@ VolumeBackupInfo backup_record(const backups::Part& part, const std::string& pla
 Result<void> record_backups(const Call& call, const std::vector<VolumeBackupInfo>& added,
                             const std::vector<std::string>& removed) {
   if (added.empty()) return {};
-  if (const auto supported = await_backup_support(call).get(); !supported) {
-    return supported.error().code == Errc::unsupported ? Result<void>() : supported;
-  }
   wire::RecordVolumeBackupsRequest request{.added = added};
   for (const std::string& place : removed) {
     for (VolumeBackupInfo row : added) {

@@ -14,7 +14,7 @@ namespace cluster::calls {
 VolumeBackupInfo backup_record(const backups::Part&, const std::string& place, std::uint64_t size);
 
 // Tells the masters about new files, and about the files of these volumes that retention has
-// removed. Does nothing with older masters. It blocks.
+// removed. It blocks.
 Result<void> record_backups(const Call&, const std::vector<VolumeBackupInfo>& added,
                             const std::vector<std::string>& removed);
 

@@ -215,8 +215,6 @@ Result<void> recover_work(const std::string& name, const RecoverVolumeOptions& g
   options.to = target->id.value();
   const auto agents = context.call.ask<wire::AgentRows>(wire::GetAgents()).get();
   if (!agents) return agents.error();
-  const auto is_staged = masters_know(context.call, wire::GetVolumeRestores()).get();
-  if (!is_staged) return is_staged.error();
   if (auto fits = fit_recovery(name, *chosen, options, *agents); !fits) return fits;
   // The restored volume would get a writer while the original still has one.
   std::set<std::string> probed;
@@ -226,9 +224,6 @@ Result<void> recover_work(const std::string& name, const RecoverVolumeOptions& g
       continue;
     if (auto is_off = check_machine_is_off(*agents, one.agent); !is_off) return is_off;
   }
-  // Older leaders restore each instance alone.
-  if (!*is_staged && options.replicas == ReplicaRestore::alone)
-    options.replicas = ReplicaRestore::ask;
   if (chosen->empty())
     context.report({.notices = {"agent " + options.agent + " has no volume with a backup"}});
   std::set<std::pair<std::string, std::string>> restored;
@@ -238,7 +233,7 @@ Result<void> recover_work(const std::string& name, const RecoverVolumeOptions& g
     using Source = wire::ExpectedSource;
     const Source seen = is_on_connected_agent(one, *agents) ? Source::connected : Source::lost;
     const auto request =
-        recovery_request(one, options, *is_staged && options.new_name.empty() ? seen : Source::any);
+        recovery_request(one, options, options.new_name.empty() ? seen : Source::any);
     auto status = recover_one(context, request, options.dry_run);
     for (std::size_t i = 1;
          i < one.points.size() && !status && may_try_older(status.error(), options.allow_older);
@@ -264,9 +259,11 @@ CallKey key_of_recovery(const std::string& name, const RecoverVolumeOptions& opt
   CallKey key =
       call_key(options.idempotency_key, "recover_volumes", name, options.agent, options.id,
                utc_text(options.at), options.to, options.allow_empty, options.force);
-  // A call that version 1.0 could make has the same key as there.
-  const auto request = recovery_request({}, options, wire::ExpectedSource::any);
-  if (descriptor_of(request).format < format_of_staged_restores) return key;
+  // Receipts are stored, so the following options count only if one of them is set.
+  if (options.new_name.empty() && options.not_before == WallTime() && !options.allow_older &&
+      options.allow_empty_for.empty() && options.replicas == ReplicaRestore::ask &&
+      !options.copy_from)
+    return key;
   return call_key(key.key, key.call, options.new_name, utc_text(options.not_before),
                   options.allow_older, fmt::join(options.allow_empty_for, " "),
                   word_of(options.replicas), options.copy_from.has_value(),
@@ -292,9 +289,6 @@ Result<void> remove_points_call(const Call& call, const std::string& name, const
 
 Op<VolumeProtectionList> get_volume_protection(Call call, std::string name) {
   const wire::GetVolumeProtection request{name};
-  const auto is_known = co_await masters_know(call, request);
-  if (!is_known) co_return is_known.error();
-  if (!*is_known) co_return VolumeProtectionList();
   auto list = co_await call.ask<VolumeProtectionList>(request);
   if (list && name.empty())
     std::erase_if(list->volumes,

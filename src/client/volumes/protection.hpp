@@ -8,7 +8,7 @@
 
 namespace cluster::calls {
 
-// `name` is a volume, an instance, a service, or empty. Earlier masters yield an empty list.
+// `name` is a volume, an instance, a service, or empty.
 Op<VolumeProtectionList> get_volume_protection(Call, std::string name);
 
 }  // namespace cluster::calls

@@ -17,7 +17,7 @@ JobHandle submit_followed(const Client& client, const std::string& id, const std
       client.submit({.id = JobId(id), .name = name, .stages = {{.command = {.shell = shell}}}}));
 }
 
-TEST_CASE("a search for jobs has the same result with new and old masters", "[client][jobs]") {
+TEST_CASE("a search for jobs applies each of its filters", "[client][jobs]") {
   EmbeddedCluster cluster(1, 0);
   const Client admin = cluster.connect();
   value_of(admin.volume_restores());                // This waits for the latest format.
@@ -25,20 +25,8 @@ TEST_CASE("a search for jobs has the same result with new and old masters", "[cl
   for (const std::string& id : ids) submit_followed(admin, id, id.substr(0, 1));
   value_of(admin.wait(value_of(admin.stop_job(ids[1]))));
   const JobInfo last = value_of(admin.wait(value_of(admin.stop_job(ids[2]))));
-  // A status of format 12 without a time has passed the socket of an old node.
-  const std::uint32_t old_format = GENERATE(0U, 11U, 12U);
-  const bool is_old = old_format != 0;
-  std::atomic<int> whole_lists = 0;
-  const Client client =
-      intercepted_client(cluster, [&](admin::Envelope request, calls::Backend& network) {
-        if (request.body.is<wire::GetJobs>()) ++whole_lists;
-        if (!is_old || !request.body.is<wire::GetStatus>()) return network.send(std::move(request));
-        wire::MasterStatus status;
-        status.format = old_format;
-        return Op<wire::AdminBody>::ready(wire::AdminBody(status));
-      });
   const auto found = [&](const JobSearchOptions& filter) {
-    const JobSearch search = value_of(client.search_jobs(filter));
+    const JobSearch search = value_of(admin.search_jobs(filter));
     FollowedTexts selected;
     for (const JobInfo& job : search.jobs) selected.push_back(job.id);
     return selected;
@@ -51,11 +39,10 @@ TEST_CASE("a search for jobs has the same result with new and old masters", "[cl
   CHECK(found({.since = last.ended_at + std::chrono::seconds(1)}) == FollowedTexts{ids[0], ids[3]});
   CHECK(found({.states = {"stopped"}, .limit = 1}) == FollowedTexts{ids[2]});
   CHECK(found({.ended_max = 1}) == FollowedTexts{ids[0], ids[2], ids[3]});
-  CHECK(value_of(client.search_jobs({.limit = 0})).omitted == 4);
-  CHECK(value_of(client.with_project("shop").search_jobs({.limit = 0})).omitted == 0);
-  CHECK(error_of(client.search_jobs({.states = {"done"}})).code == Errc::invalid_argument);
-  CHECK(value_of(client.job("b")).id == ids[2]);
-  CHECK((whole_lists > 0) == is_old);
+  CHECK(value_of(admin.search_jobs({.limit = 0})).omitted == 4);
+  CHECK(value_of(admin.with_project("shop").search_jobs({.limit = 0})).omitted == 0);
+  CHECK(error_of(admin.search_jobs({.states = {"done"}})).code == Errc::invalid_argument);
+  CHECK(value_of(admin.job("b")).id == ids[2]);
 }
 
 TEST_CASE("a failure has its last lines until the task succeeds", "[client][jobs]") {

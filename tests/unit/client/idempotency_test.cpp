@@ -43,20 +43,10 @@ Client interrupted_at(EmbeddedCluster& cluster) {
   });
 }
 
-// Drops the fields that masters and sockets of the previous release do not know.
+// Makes the leader store only the response, as the formats before 11 did.
 Op<wire::AdminBody> send_without_receipts(admin::Envelope request, calls::Backend& network) {
-  if (request.body.is<wire::GetReceipt, wire::KeepNote>())
-    return Op<wire::AdminBody>::ready(Error{Errc::protocol, "an unknown request"});
   if (request.guard) request.guard->wish.reset();
-  Promise<wire::AdminBody> promise;
-  auto op = promise.op();
-  network.send(std::move(request))
-      .then([done = std::move(promise)](Result<wire::AdminBody> response) mutable {
-        if (auto* status = response ? response->get_if<wire::MasterStatus>() : nullptr)
-          status->has_receipts = false;
-        done.complete(std::move(response));
-      });
-  return op;
+  return network.send(std::move(request));
 }
 
 TEST_CASE("a repeated removal leaves a later project of that name alone", "[client][keys]") {
@@ -76,7 +66,6 @@ TEST_CASE("a repeated removal leaves a later project of that name alone", "[clie
 
   SECTION("if that is active") {
     const ProjectInfo later = value_of(client.create_project("shop"));
-    value_of(remove(older, "before the upgrade"));
     for (const char* key : keys) value_of(remove(client, key));
     CHECK(value_of(client.project("shop")) == later);
     CHECK(error_of(client.remove_project("shop", {}, with_key("finished"))).code ==
@@ -84,7 +73,6 @@ TEST_CASE("a repeated removal leaves a later project of that name alone", "[clie
   }
   SECTION("if that was removed with its data kept") {
     fill_and_close_shop(client);
-    CHECK(error_of(remove(older, "before the upgrade")).code == Errc::unsupported);
     for (const char* key : keys) value_of(remove(client, key));
     CHECK(volumes_and_secrets(client) == 2);
 
@@ -300,17 +288,15 @@ TEST_CASE("a repeated drain concerns only the agents of its first attempt", "[cl
   CHECK(value_of(client.agent("host-0")).mode == AgentMode::active);
 }
 
-TEST_CASE("keys work with masters that have no table of receipts", "[client][keys]") {
+TEST_CASE("a key works whose receipt has only the response", "[client][keys]") {
   EmbeddedCluster cluster(1, 0);
   const Client older = intercepted_client(cluster, send_without_receipts);
   const JobHandle job = value_of(older.submit(sleeper("sums")));
 
-  for (const Client& client : {older, older, cluster.connect()}) {
+  for (const Client& client : {older, cluster.connect()}) {
     CHECK(value_of(client.set_secret("password", Bytes("abc"), with_key("secret"))).size == 3);
     CHECK(value_of(client.stop_job("sums", with_key("stop"))).id == job.id);
   }
-  CHECK(error_of(older.remove_volume("data", {.idempotency_key = "new"})).code ==
-        Errc::unsupported);
 }
 
 }  // namespace

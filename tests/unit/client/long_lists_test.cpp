@@ -8,12 +8,11 @@
 namespace cluster::test {
 namespace {
 
-Op<wire::AdminBody> send_and_weigh(admin::Envelope request, calls::Backend* network, bool is_old,
+Op<wire::AdminBody> send_and_weigh(admin::Envelope request, calls::Backend* network,
                                    std::atomic<std::size_t>* bytes) {
   Op<wire::AdminBody> sent = network->send(request);
   auto response = co_await sent;
   if (!response) co_return response;
-  if (is_old && response->is<wire::MasterStatus>()) response->get<wire::MasterStatus>().format = 11;
   const wire::AdminMessage message{.body = *response};
   *bytes += wire::encode(message).size();
   co_return response;
@@ -32,12 +31,10 @@ TEST_CASE("a long queue hides no tasks, and is sent only to who lists it", "[cli
   value_of(admin.create_project("shop"));
   stage.instances = 3;
   value_of(admin.with_project("shop").submit({.name = "late", .stages = {stage}}));
-  const bool is_old = GENERATE(false, true);
-  CAPTURE(is_old);
   std::atomic<std::size_t> bytes = 0;
   const Client client =
       intercepted_client(cluster, [&](admin::Envelope request, calls::Backend& network) {
-        return send_and_weigh(std::move(request), &network, is_old, &bytes);
+        return send_and_weigh(std::move(request), &network, &bytes);
       });
 
   using Counts = std::map<std::string, std::uint64_t>;
@@ -47,19 +44,15 @@ TEST_CASE("a long queue hides no tasks, and is sent only to who lists it", "[cli
   CHECK(value_of(client.tasks({.job = "web"})).size() == 1);
   CHECK(error_of(client.task("none")).code == Errc::not_found);
   value_of(client.logs("web").next());
-  if (!is_old) {
-    CHECK(value_of(client.with_project("shop").tasks()).size() == 3);
-    CHECK(bytes < 50'000);
-  }
+  CHECK(value_of(client.with_project("shop").tasks()).size() == 3);
+  CHECK(bytes < 50'000);
 
   const std::vector<TaskInfo> all = value_of(client.tasks({.allow_missing = true}));
   REQUIRE(all.size() == 10'001);
   CHECK(all.back().state == TaskState::finished);
-  if (!is_old) {
-    const Error cut = error_of(client.tasks());
-    CHECK(cut.code == Errc::truncated);
-    CHECK_THAT(cut.context, Catch::Contains("only 10000 of 20003 waiting tasks"));
-  }
+  const Error cut = error_of(client.tasks());
+  CHECK(cut.code == Errc::truncated);
+  CHECK_THAT(cut.context, Catch::Contains("only 10000 of 20003 waiting tasks"));
   CHECK(value_of(client.demand()).waiting.at(0).count == 20'003);
 }
 

@@ -89,13 +89,7 @@ TEST_CASE("changes of roles and secrets yield what they have made", "[client][op
       value_of(client.reserve_agents(spec, {.idempotency_key = "first"}));
   CHECK(first.name == "eng-search");
   CHECK(first.agents.size() == 1);
-  const Client of_old_masters =
-      intercepted_client(cluster, [](admin::Envelope request, calls::Backend& network) {
-        if (auto* change = request.body.get_if<wire::ChangeBookingRequest>())
-          change->wants_record = false;
-        return network.send(std::move(request));
-      });
-  CHECK(value_of(of_old_masters.reserve_agents(spec)).name == "eng-search-2");
+  CHECK(value_of(client.reserve_agents(spec)).name == "eng-search-2");
   CHECK(value_of(client.reserve_agents(spec, {.idempotency_key = "first"})) == first);
 
   const SecretInfo secret =

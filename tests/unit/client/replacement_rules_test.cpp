@@ -71,7 +71,7 @@ struct ReplacementScene {
 
   // Returns the reason of the error, or "done".
   std::string run(const ReplaceMachineOptions& options = {}) {
-    calls::ReplacementRules rules("lost", options, has_staged_restores);
+    calls::ReplacementRules rules("lost", options);
     Result<calls::ReplacementStep> step = rules.first_step();
     for (int round = 0; step && step->kind != calls::ReplacementStep::Kind::done; ++round) {
       REQUIRE(round < 100);
@@ -82,7 +82,6 @@ struct ReplacementScene {
 
   wire::AgentRows agents;
   VolumeProtectionList list;
-  bool has_staged_restores = true;
   std::function<void(wire::RecoveryStatus&)> on_restore = [](wire::RecoveryStatus&) {};
   int unfenced_rounds = 0;
   std::vector<wire::RecoverVolumeRequest> restores;
@@ -110,15 +109,12 @@ TEST_CASE("a replacement names a backup whose holder is away, and skips it only 
 TEST_CASE("a replacement asks before it rewinds a replica, and rebuilds it once",
           "[client][recovery]") {
   ReplacementScene scene;
-  scene.has_staged_restores = false;
   scene.add("db", 1, "remote");
   const ReplaceMachineOptions rebuild{.replicas = ReplicaRestore::rebuild};
-  CHECK(scene.run() == "replicas_ahead");
+  CHECK(scene.plan().detail.name == "replicas_ahead");
   scene.agents.rows[2].connected = false;
-  CHECK(scene.run(rebuild) == "replica_unavailable");
-  CHECK_FALSE(scene.is_removed);
+  CHECK(scene.plan(rebuild).detail.name == "replica_unavailable");
 
-  scene.has_staged_restores = true;
   scene.add("db", 0, "near");
   CHECK(scene.run(rebuild) == "done");
   CHECK(scene.restores.empty());
@@ -127,7 +123,6 @@ TEST_CASE("a replacement asks before it rewinds a replica, and rebuilds it once"
 TEST_CASE("a replacement checks all volumes first, and carries the loss of its plan",
           "[client][recovery]") {
   ReplacementScene scene;
-  scene.has_staged_restores = GENERATE(true, false);
   VolumeProtection& cache = scene.add("cache", 0, "lost");
   CHECK(scene.run() == "no_backup");
   CHECK(scene.restores.empty());
@@ -139,8 +134,7 @@ TEST_CASE("a replacement checks all volumes first, and carries the loss of its p
 
   CHECK(scene.is_removed);
   REQUIRE(scene.restores.size() == 1);
-  CHECK(scene.restores[0].not_before == backup_hour(scene.has_staged_restores ? 2 : 0));
-  CHECK(descriptor_of(scene.restores[0]).format == (scene.has_staged_restores ? 12u : 11u));
+  CHECK(scene.restores[0].not_before == backup_hour(2));
 }
 
 TEST_CASE("a replacement gives up the backups of a lost volume only on request",

@@ -1,4 +1,4 @@
-// Older masters close the connection on a request that they do not know.
+// Tests how a client treats masters of other releases.
 #include <atomic>
 
 #include "api/wire/member_messages.hpp"
@@ -6,36 +6,77 @@
 #include "tests/unit/client/intercepted_client.hpp"
 
 namespace cluster::test {
+namespace {
 
-TEST_CASE("a client holds a request back until the masters know it", "[client][descriptors]") {
+// Responds to `GetStatus` with `status`, and to other requests with `errors`, one after another.
+struct ScriptedMaster {
+  Client connect(Duration timeout) {
+    const Interceptor respond = [this](const admin::Envelope& request, calls::Backend&) {
+      if (request.body.is<wire::GetStatus>())
+        return Op<wire::AdminBody>::ready(wire::AdminBody(status));
+      const std::size_t number = arrived++;
+      return Op<wire::AdminBody>::ready(
+          number < errors.size() ? errors[number] : Error{Errc::failed, "it has arrived"});
+    };
+    const auto connection = std::make_shared<calls::Connection>(
+        threads.host(), ClientOptions{.timeout = timeout}, [&](runtime::Host& host) {
+          return std::make_unique<InterceptingBackend>(host, std::vector<Endpoint>(), std::nullopt,
+                                                       respond);
+        });
+    connection->must_check_release() = true;
+    return ClientAccess::make(connection);
+  }
+
+  wire::MasterStatus status{
+      .version = "1.1.0", .format = 4, .now = WallTime(std::chrono::hours(1))};
+  std::vector<Error> errors;
+  std::atomic<std::size_t> arrived = 0;
   Runtime threads = Runtime::threads({.security = Insecure{}});
-  std::atomic<std::uint32_t> format = 9;
-  const Interceptor masters = [&](const admin::Envelope& request, calls::Backend&) {
-    if (!request.body.is<wire::GetStatus>())
-      return Op<wire::AdminBody>::ready(Error{Errc::failed, "it has arrived"});
-    return Op<wire::AdminBody>::ready(wire::AdminBody(
-        wire::MasterStatus{.format = format, .now = WallTime(std::chrono::hours(1))}));
-  };
-  const Client client = ClientAccess::make(std::make_shared<calls::Connection>(
-      threads.host(), ClientOptions{.timeout = std::chrono::milliseconds(1)},
-      [&](runtime::Host& host) {
-        return std::make_unique<InterceptingBackend>(host, std::vector<Endpoint>(), std::nullopt,
-                                                     masters);
-      }));
+};
 
-  CHECK(error_of(client.agents()).code == Errc::failed);
-  CHECK(value_of(client.pools()).empty());
-  CHECK(error_of(client.event_history()).code == Errc::unsupported);
-  CHECK(error_of(client.remove_pool("a")).code == Errc::unsupported);
+TEST_CASE("a client sends nothing to a master that is older than 1.1.0", "[client][descriptors]") {
+  ScriptedMaster master;
+  const wire::MasterStatus upgraded =
+      std::exchange(master.status, {.version = "1.0.0", .format = 11});
+  const Client client = master.connect(std::chrono::minutes(1));
 
-  format = 10;
-  CHECK(error_of(client.pools()).code == Errc::failed);
-  CHECK(error_of(client.event_history()).code == Errc::failed);
-  CHECK(error_of(client.remove_pool("a")).code == Errc::failed);
-  CHECK(error_of(client.host_privileges()).code == Errc::unsupported);
+  for (const Error& error : {error_of(client.agents()), error_of(client.remove_pool("a"))}) {
+    CHECK(error.code == Errc::unsupported);
+    CHECK_THAT(error.context, Catch::Contains("(version 1.0.0) is older than release 1.1.0") &&
+                                  Catch::Contains("to 1.1.0 first, or stop all masters"));
+  }
+  CHECK(master.arrived == 0);
 
-  format = 11;
-  CHECK(error_of(client.host_privileges()).code == Errc::failed);
+  master.status = upgraded;
+  CHECK(error_of(client.agents()).context == "it has arrived");
 }
 
+TEST_CASE("a client repeats a request until a new leader has raised the format",
+          "[client][descriptors]") {
+  ScriptedMaster master;
+  master.errors = {wire::old_format_error()};
+  const Client client = master.connect(std::chrono::minutes(1));
+
+  const bool is_change = GENERATE(false, true);
+  const Error error = is_change ? error_of(client.remove_secret("a")) : error_of(client.agents());
+
+  CHECK(error.context == "it has arrived");
+  CHECK(master.arrived == 2);
+}
+
+TEST_CASE("a client holds a request back until the masters know it", "[client][descriptors]") {
+  ScriptedMaster master;
+  master.status.format = 12;
+  const Client client = master.connect(std::chrono::milliseconds(1));
+  JobSpec spec = value_of(JobSpec::parse("name = 'web'\nkind = 'service'\nshell = 'true'"));
+  spec.service_settings.deployment.in_place = true;
+
+  CHECK(error_of(client.plan(spec)).code == Errc::unsupported);
+  CHECK(master.arrived == 0);
+
+  master.status.format = 13;
+  CHECK(error_of(client.plan(spec)).context == "it has arrived");
+}
+
+}  // namespace
 }  // namespace cluster::test

@@ -18,8 +18,7 @@ namespace cluster::test {
 namespace {
 
 struct TwoClusters final : calls::MigrationHost {
-  explicit TwoClusters(std::uint64_t seed, std::uint32_t format = format_of_migration_details)
-      : random(seed), a(1, format), b(2, format) {
+  explicit TwoClusters(std::uint64_t seed) : random(seed), a(1), b(2) {
     for (SimulatedSite* site : {&a, &b}) {
       site->other = site == &a ? &b : &a;
       site->over_network = [this](const SimulatedSite::Delivery& deliver) {
@@ -195,8 +194,7 @@ TEST_CASE("under faults a migration has one writer, loses no write and repeats n
   std::set<MigrationState> reached;
   for (unsigned long seed = first; seed < first + count; ++seed) {
     INFO("CLUSTER_MIGRATION_SEEDS=" << seed << ":1");
-    TwoClusters world(seed,
-                      seed % 2 == 0 ? registry::format_of_projects : format_of_migration_details);
+    TwoClusters world(seed);
     world.has_faults = true;
     for (int i = 0; i < 60; ++i) world.operate();
     world.has_faults = false;

@@ -34,8 +34,8 @@ struct SimulatedSite final : calls::MigrationSite, services::ServiceWorld {
     std::uint64_t generation = 0;
   };
 
-  SimulatedSite(std::uint64_t number, std::uint32_t format) : uid(number) {
-    apply(RaiseFormat{.format = format});
+  explicit SimulatedSite(std::uint64_t number) : uid(number) {
+    apply(RaiseFormat{.format = registry::format_newest()});
   }
 
   Result<wire::AdminBody> ask(wire::AdminBody request, bool) override {
