@@ -141,8 +141,10 @@ class Docs(unittest.TestCase):
         lines = re.search(r"```text\n(.*?)```", read("docs/architecture.md"), re.S)[1].splitlines()
         rows = {name: row for row, line in enumerate(lines) for name in re.findall(r"\w+", line)}
         self.assertEqual(sorted(os.listdir(os.path.join(ROOT, "src"))), sorted(rows))
-        rules = dict(re.findall(r"^layer src/(\w+) +: src/\{?([\w,]+)", read("tools/layers.txt"), re.M))
-        self.assertEqual(set(rows) - {"base"}, set(rules))
+        # Each subfolder of `formats` belongs to the layer that includes it.
+        layers = re.sub(r"(,| src/)formats/\w+", "", read("tools/layers.txt"))
+        rules = dict(re.findall(r"^layer src/(\w+) +: src/\{?([\w,]+)", layers, re.M))
+        self.assertEqual(set(rows) - {"base", "formats"}, set(rules))
         for folder, allowed in rules.items():
             self.assertLess(rows[folder], min(rows[name] for name in allowed.split(",")), folder)
 
