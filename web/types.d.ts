@@ -170,7 +170,6 @@ interface JobRow {
   ended: string | null;
   message: string;
   held?: boolean | null;
-  skipped?: boolean | null; // Its state is "failed", but it never began.
   service?: string;
   version?: number;
 }

@@ -159,6 +159,7 @@ enum class JobState : std::uint8_t {
   succeeded = 2,
   failed = 3,
   stopped = 4,
+  skipped = 5,  // It never began, because its `after_jobs` were not met.
 };
 
 std::string_view to_string(JobState);
@@ -170,8 +171,8 @@ struct Words<JobKind> {
 };
 template <>
 struct Words<JobState> {
-  static constexpr std::array<std::string_view, 5> all{"active", "stopping", "succeeded", "failed",
-                                                       "stopped"};
+  static constexpr std::array<std::string_view, 6> all{"active", "stopping", "succeeded",
+                                                       "failed", "stopped",  "skipped"};
 };
 template <>
 struct Words<MissedRuns> {

@@ -21,7 +21,6 @@ struct SettingText {
 struct ParsedSettings {
   TaskSettings task{};
   JobSettings job{};
-  std::vector<std::string> warnings{};
 };
 
 Result<ParsedSettings> parse_setting_texts(const std::vector<SettingText>&);

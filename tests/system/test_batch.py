@@ -46,7 +46,7 @@ class BatchTest(ClusterTest):
     def ended(self, job: str, state: str) -> dict[str, Any]:
         """Waits for the end of a job, which must be this one. Returns its row."""
         row = until(lambda: next((row for row in self.cluster.json("jobs")
-                                  if row["id"] == job and row["state"] in ("succeeded", "failed", "stopped")), None),
+                                  if row["id"] == job and row["state"] in ("succeeded", "failed", "stopped", "skipped")), None),
                     60, f"{job} has ended")
         self.assertEqual(row["state"], state, row["message"])
         return row
@@ -221,7 +221,7 @@ shell = "false"
         self.assertEqual(self.cluster.job(second)["launches"], 0)
         self.touch(go)
         self.ended(second, "succeeded")
-        row = self.ended(never, "failed")
+        row = self.ended(never, "skipped")
         self.assertEqual(row["launches"], 0)
         self.assertIn(f"{first}, which has succeeded", row["message"])
         self.ended(third, "succeeded")

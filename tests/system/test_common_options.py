@@ -1,4 +1,4 @@
-"""Every command of the program obeys or rejects the common options, or warns of a harmless one.
+"""Every command of the program obeys or rejects the common options.
 
 The commands come from the program's help. A new one fails here until a table below says what shows the effect.
 """
@@ -60,7 +60,7 @@ REJECTING = commands("""
 # Released scripts pass the option to these, whose result is the same for all projects.
 REJECTING |= commands("""
     apis enable, dns, elect, ingress, kv, kv del, kv get, kv put, kv range, kv remove, kv show, kv txn, kv watch, lock""")
-WARNING = commands("""
+REJECTING |= commands("""
     agents, apis, audit, backup-schedule, ca, ca show, demand, doctor, frameworks, identities, limits, kv leases,
     kv namespaces, masters, members, metrics, pools, pools show, tokens, ui, agents show, apis show, frameworks show,
     identities show, join-tokens show, masters show, members show, reservations show, rights show, roles show,
@@ -134,10 +134,6 @@ class CommonOptions(TeamTest):
             with self.subTest(name):
                 if kind in REJECTING:
                     self.assertIn("leave out --project", self.admin.refused(*name.split(), "--project", "shop", *arguments))
-                elif kind in WARNING:  # Without a cluster, servers and watches end after the warning.
-                    printed = self.output(name, "--project", "shop", "--context", "marked", *arguments)
-                    self.assertIn("--project has no effect", printed)
-                    self.assertIn("marked", printed)
                 elif kind in NAMING:
                     self.assertIn("shop~", self.output(name, "--project", "shop", *arguments))
                 elif kind in SHOWING:
@@ -150,14 +146,13 @@ class CommonOptions(TeamTest):
 
     def test_a_project_from_the_environment_does_not_hinder_cluster_wide_lists(self):
         for name, _ in self.having("--project"):
-            if name.endswith(" list") and name.removesuffix(" list") in REJECTING | WARNING:
+            if name.endswith(" list") and name.removesuffix(" list") in REJECTING:
                 self.admin(*name.split(), variables={"CLUSTER_PROJECT": "shop"})
 
-    def test_a_project_hinders_no_cluster_wide_list_and_is_never_taken_for_a_scope_of_keys(self):
+    def test_a_project_is_never_taken_for_a_scope_of_keys(self):
         self.admin("kv", "put", "colour", "blue")
         self.admin.refused("kv", "del", "--project", "shop", "--prefix", "col")
         self.assertEqual(self.admin("kv", "get", "colour").stdout.strip(), "blue")
-        self.assertEqual(len(self.admin.json("agents", "--project", "shop")), 1)
 
     def test_role_takes_effect(self):
         # Each line prints the role, or the second one shows where it was stored.

@@ -88,7 +88,7 @@ class ConditionsTest(ClusterTest):
         handler = self.submit("handler", stage("main", "true"), after_jobs=["killed:failed"])
         cleanup = self.submit("cleanup", stage("main", "true"), after_jobs=["killed:ended"])
         self.cluster("kill", job, check=True)
-        self.assertEqual(self.outcomes(handler, "failed"), ["skipped dependency"])
+        self.assertEqual(self.outcomes(handler, "skipped"), ["skipped dependency"])
         self.outcomes(cleanup, "succeeded")
 
     def test_followers_are_skipped_and_can_be_revived(self):
@@ -99,9 +99,8 @@ class ConditionsTest(ClusterTest):
         undo = self.submit("undo", stage("main", "true"), after_jobs=["left:failed"])
         code.write_text("1")
         for job in left, right, join, alarm, undo:
-            self.assertEqual(self.outcomes(job, "failed"), ["skipped dependency"])
-            self.assertTrue(self.cluster.job(job)["skipped"])
-        self.assertFalse(self.cluster.job(load).get("skipped"))
+            self.assertEqual(self.outcomes(job, "skipped"), ["skipped dependency"])
+        self.assertEqual([row["id"] for row in self.cluster.json("jobs") if row["state"] == "failed" and row["id"] in (load, left)], [load])
         self.assertRegex(self.cluster("jobs").stdout, f"{left} .* skipped ")
         events = self.cluster("events", "--job", left, check=True).stdout
         self.assertIn("job_skipped", events)
@@ -114,7 +113,7 @@ class ConditionsTest(ClusterTest):
         for job in left, right, join:
             self.assertIn(job, revived)
             self.outcomes(job, "succeeded")
-        self.assertEqual(self.outcomes(undo, "failed"), ["skipped dependency"])
+        self.assertEqual(self.outcomes(undo, "skipped"), ["skipped dependency"])
 
 
 if __name__ == "__main__":

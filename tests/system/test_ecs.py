@@ -74,7 +74,7 @@ class EcsTest(ClusterTest):
         self.register("b", fails="Client", pidMode="host")
         self.register("b", memory="9999 GB")
         self.assertEqual(self.call("RunTask", taskDefinition="b")["failures"][0]["reason"], "RESOURCE:MEMORY")
-        self.call("CreateService", fails="InvalidParameter", serviceName="b", taskDefinition="b", loadBalancers=[{}])
+        self.call("CreateService", fails="InvalidParameter", serviceName="b", taskDefinition="b", desiredCount=0, loadBalancers=[{}])
         self.call("ListTasks", fails="ClusterNotFound", cluster="none")
         self.call("CreateTaskSet", fails="UnknownOperation")
         missing = self.call("DescribeTasks", tasks=["x", "x.1.main.0.1"])["failures"]
@@ -97,14 +97,13 @@ class EcsTest(ClusterTest):
             self.assertEqual(expected, found["attributes"])
         self.call("ListAttributes", fails="InvalidParameter", targetType="container-instance", attributeValue="ssd")
 
-    def test_a_wrong_choice_is_an_error_and_a_missing_count_an_event(self):
+    def test_a_wrong_choice_is_an_error_and_so_is_a_missing_count(self):
         self.register("g", tags=[{"key": "ä" * 128, "value": "1"}])
         self.call("ListTaskDefinitions", fails="InvalidParameter", sort="desc")
         self.call("ListTasks", fails="InvalidParameter", desiredStatus="stopped")
         self.call("RunTask", fails="InvalidParameter", taskDefinition="g", propagateTags="SERVICE")
-        created = self.call("CreateService", serviceName="g", taskDefinition="g")
-        self.addCleanup(self.call, "DeleteService", service="g")
-        self.assertIn("without desiredCount", created["service"]["events"][-1]["message"])
+        self.call("CreateService", fails="InvalidParameter", serviceName="g", taskDefinition="g")
+        self.call("ListTasks", fails="ServiceNotFound", serviceName="g")
 
     def test_a_missing_service_volume_or_architecture_is_an_error(self):
         self.call("ListTasks", fails="ServiceNotFound", serviceName="none")
@@ -204,7 +203,7 @@ class EcsTest(ClusterTest):
             arns[team] = self.register("web", keys[team])["taskDefinitionArn"]
             self.assertTrue(arns[team].endswith("/web:1"))
             self.call("CreateCluster", keys[team], clusterName=team)
-            self.call("CreateService", keys[team], cluster=team, serviceName="web", taskDefinition="web")
+            self.call("CreateService", keys[team], cluster=team, serviceName="web", taskDefinition="web", desiredCount=0)
         self.call("DescribeTaskDefinition", keys["admin"], taskDefinition=arns["red"])
         self.call("DescribeTaskDefinition", keys["blue"], "Client", taskDefinition=arns["red"])
         self.call("DeleteService", keys["blue"], "ClusterNotFound", cluster="red", service="web")

@@ -65,7 +65,7 @@ class FullDiskTest(unittest.TestCase):
     def remove_filler(self):
         self.cluster("services", "remove", "filler")
         until(lambda: not json.loads(self.cluster("tasks", "--open", "--json")), 30, "the task has ended")
-        self.cluster("volumes", "--remove", "big")
+        self.cluster("volumes", "remove", "big")
 
     def follow_doctor(self, words: str) -> None:
         advice = until(lambda: re.search(f"`cluster ({words}.*?)`", self.cluster("doctor", check=False)), 30, words)
@@ -92,7 +92,7 @@ class FullDiskTest(unittest.TestCase):
         until(lambda: "the disk is full" in self.cluster("doctor", check=False), 30, "doctor names the disk")
         self.assertNotIn("--remove", self.cluster("doctor", check=False))
         self.follow_doctor("scale")
-        self.follow_doctor("volumes --remove")
+        self.follow_doctor("volumes remove")
         self.assert_containers_run()
 
     def test_the_agent_outlives_a_master_without_a_reserve_which_returns_with_free_space(self):

@@ -67,14 +67,14 @@ class MonitorTest(ClusterTest):
         row = until(lambda: [row for row in self.cluster.json("volumes")
                              if row["bytes"] >= 100_000], 30, "the volume's file")[0]
         self.assertEqual(("precious", 1), (row["name"], row["tasks"]))
-        refused = self.cluster("volumes", "--remove", "precious")
+        refused = self.cluster("volumes", "remove", "precious")
         self.assertEqual(1, refused.returncode)
         self.assertIn("end it first", refused.stderr)
         self.cluster("kill", "--wait", job, check=True)
-        until(lambda: self.cluster("volumes", "--remove", "precious").returncode == 0, 30,
+        until(lambda: self.cluster("volumes", "remove", "precious").returncode == 0, 30,
               "the volume is removed")
         self.assertEqual([], self.cluster.json("volumes"))
-        missing = self.cluster("volumes", "--remove", "precious")
+        missing = self.cluster("volumes", "remove", "precious")
         self.assertIn("no connected agent has a volume 'precious'", missing.stderr)
 
     def test_an_http_check_takes_the_status_after_interim_responses(self):

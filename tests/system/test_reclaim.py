@@ -24,7 +24,7 @@ class ReclaimTest(team_cluster.TeamTest):
         self.assertEqual((agent["mem_used"], agent["mem_reclaimed"]), (512, 128))
         self.assertGreaterEqual(agent["mem_reclaimable"], 128)
         metrics = self.admin("metrics").stdout
-        for name, value in (("cpus_reclaimed", 1), ("cpus_used", 2), ("memory_used_bytes", 512 << 20)):
+        for name, value in (("cpus_reclaimed", 1), ("cpus_reserved", 2), ("memory_reserved_bytes", 512 << 20)):
             self.assertEqual(float(re.search(rf"(?m)^cluster_master_{name}\S* +(\S+)$", metrics)[1]), value, name)
 
 

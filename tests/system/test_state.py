@@ -137,7 +137,7 @@ class StateTest(ClusterTest):
               "instance 1 runs again after the restore")
         self.check_data(3)
         self.assertEqual(self.volume(replaced)["state"], "unused")
-        self.cluster("volumes", "--remove", replaced, check=True)
+        self.cluster("volumes", "remove", replaced, check=True)
 
         refused = self.cluster("volumes", "restore", "--force", "db.1.data", f"{self.cluster.base}/db.toml")
         self.assertEqual(refused.returncode, 2)
@@ -155,7 +155,7 @@ class StateTest(ClusterTest):
         self.assertEqual(self.volume("db.0.data")["state"], "needed")
         self.assertRegex(self.cluster("why", "db", check=True).stdout,
                          rf"waits for agent {agent} \(agent-\d\), which has its volume db.0.data")
-        refused = self.cluster("volumes", "--remove", "db.0.data")
+        refused = self.cluster("volumes", "remove", "db.0.data")
         self.assertNotEqual(refused.returncode, 0)
         self.assertIn("cluster scale db 0", refused.stderr)
         self.cluster("agents", "reactivate", agent, check=True)
@@ -163,7 +163,7 @@ class StateTest(ClusterTest):
 
         self.cluster("scale", "--wait", "db", "2", timeout=90, check=True)
         until(lambda: self.volume("db.2.data")["state"] == "kept", 30, "nobody needs the volume")
-        self.cluster("volumes", "--remove", "db.2.data", check=True)
+        self.cluster("volumes", "remove", "db.2.data", check=True)
         self.assertNotIn("db.2.data", self.volumes())
 
         # A removed service leaves its volumes to the next one of this name.

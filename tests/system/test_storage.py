@@ -207,7 +207,7 @@ class ExternalVolumesTest(AgentsTest):
         [row] = self.cluster.json("volumes")
         self.assertEqual((row["name"], row["agent"], row["state"], row["bytes_max"], row["bytes"]),
                          ("db.0.data", agent, "in use", 10 << 30, os.path.getsize(self.storage + "/files/vol-1/starts")))
-        self.assertNotEqual(self.cluster("volumes", "--remove", "db.0.data").returncode, 0)
+        self.assertNotEqual(self.cluster("volumes", "remove", "db.0.data").returncode, 0)
         self.assertIn("volumes snapshot", self.cluster("volumes", "backup", "--force", "db.0.data", self.base).stderr)
 
         self.deploy(example.replace("10GiB", "20GiB"), "--wait")
@@ -217,7 +217,7 @@ class ExternalVolumesTest(AgentsTest):
         self.remove_service()
         self.assertEqual(self.calls("a")[-3:], RELEASE)
         self.assertEqual(list(self.stored()), ["vol-1"])
-        self.cluster("volumes", "--remove", "db.0.data", check=True)
+        self.cluster("volumes", "remove", "db.0.data", check=True)
         self.assertEqual((self.stored(), self.cluster.json("volumes"), os.listdir(self.base + "/a/csi")), ({}, [], []))
 
     def test_a_plugin_may_start_late_and_restart(self) -> None:
@@ -299,18 +299,18 @@ class ExternalVolumesTest(AgentsTest):
         self.await_starts(["1", "1"])
         self.assertEqual((self.calls("a")[4:], self.calls("b")), (RELEASE, ATTACH))
         self.assertEqual([row["agent"] for row in self.cluster.json("volumes")], [second])
-        self.assertIn("a task on b uses", self.cluster("volumes", "--remove", "db.0.data", "--agent", first).stderr)
+        self.assertIn("a task on b uses", self.cluster("volumes", "remove", "db.0.data", "--agent", first).stderr)
 
         # Nothing is attached while the instance cannot start, and its data is needed all the same.
         self.break_call("ControllerPublishVolume", "PERMISSION_DENIED")
         self.cluster("restart", "db", check=True)
         self.await_message("PERMISSION_DENIED")
         until(lambda: "PERMISSION_DENIED" in self.cluster("why", "db").stdout, 30, "`why` has the reason")
-        self.assertNotEqual(self.cluster("volumes", "--remove", "db.0.data", "--agent", first).returncode, 0)
+        self.assertNotEqual(self.cluster("volumes", "remove", "db.0.data", "--agent", first).returncode, 0)
         self.assertEqual(list(self.stored()), ["vol-1"])
 
         self.remove_service()
-        self.cluster("volumes", "--remove", "db.0.data", check=True)
+        self.cluster("volumes", "remove", "db.0.data", check=True)
         self.assertEqual((self.stored(), self.cluster.json("volumes")), ({}, []))
 
     def test_a_drain_and_its_plan_choose_an_agent_that_can_attach_the_volume(self) -> None:
@@ -387,7 +387,7 @@ class ExternalVolumesTest(AgentsTest):
         self.cluster("scale", "guest", "2", check=True)
         self.await_message("belongs to instance 0")
         self.remove_service("guest")
-        self.cluster("volumes", "--remove", "guest.0.data", check=True)
+        self.cluster("volumes", "remove", "guest.0.data", check=True)
         self.assertEqual(list(self.stored()), ["vol-1"])
 
     def test_a_new_volume_begins_with_a_snapshot(self) -> None:
@@ -501,7 +501,7 @@ class BrokenDiskTest(AgentsTest):
         self.assertEqual(self.run_job("grep kept data/file", self.VOLUME)["state"], "finished")
 
         shutil.rmtree(self.disk + "/data")
-        self.cluster("volumes", "--remove", "data", check=True)
+        self.cluster("volumes", "remove", "data", check=True)
         self.assertEqual(self.run_job("test ! -e data/file", self.VOLUME)["state"], "finished")
 
 

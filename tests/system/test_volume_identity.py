@@ -84,7 +84,7 @@ class OneAgentTest(VolumeTest):
         self.assertEqual(self.mount("a", "pay", "echo salaries > data/f").returncode, 0)
         self.run_ok("volumes", "snapshot", "pay", "monday")
         self.assertIn("belongs to role a", self.mount("b", "pay").stderr)
-        self.run_ok("volumes", "--remove", "pay")
+        self.run_ok("volumes", "remove", "pay")
         self.assertEqual(self.mount("b", "pay", "true").returncode, 0)
         self.assertIn("belongs to role a", self.mount("b", "pay.monday").stderr)
         self.run_ok("volumes", "assign", "pay.monday", "--all-roles")

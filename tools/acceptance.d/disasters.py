@@ -161,9 +161,9 @@ def fill_disk(site: Site) -> None:
         volumes = ["export:out"]
         placement = [{{ attribute = "hostname", rule = "is", value = "{host}" }}]""")
     site.laptop.run("cluster submit --wait export.toml")
-    site.advice("volumes --remove")
+    site.advice("volumes remove")
     site.crash(site.network[host])
-    site.follow("volumes --remove")
+    site.follow("volumes remove")
     until(lambda: "disk is full" not in site.laptop.attempt("cluster doctor").stdout, PATIENCE, "the disk has room")
     site.expect_orders("after the full disk")
 

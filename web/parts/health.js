@@ -12,8 +12,7 @@ export const isOutOfMemory = ({ reason }) => reason === "memory_limit" || reason
 export const taskName = ({ id, name, input }) => `${name || id}${input ? ` (input ${input})` : ""}`;
 
 /** @param {JobRow} job */
-export const jobState = ({ state, skipped, held }) =>
-  skipped ? "skipped" : held && state === "active" ? "held" : state;
+export const jobState = ({ state, held }) => (held && state === "active" ? "held" : state);
 
 /**
  * Continues a sentence that begins with the name of a failed task.

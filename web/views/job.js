@@ -119,7 +119,7 @@ export function jobView(page) {
   const explanation = (job) => {
     const last = failures.data?.rows[0];
     if (!job.message && !last) return null;
-    const hasFailed = !job.skipped && (job.state === "failed" || job.failed > 0);
+    const hasFailed = job.state === "failed" || (job.state !== "skipped" && job.failed > 0);
     const attempts = countOf(Math.max(job.failures, 1), "attempt");
     const isRepeated = hasFailed && job.message?.endsWith(`failed once: exit code ${last?.exit}`);
     return callout(

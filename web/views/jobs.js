@@ -53,6 +53,7 @@ export function jobsView(page) {
         ["failed", "Failed"],
         ["succeeded", "Succeeded"],
         ["stopped", "Stopped"],
+        ["skipped", "Skipped"],
       ],
     },
     empty: [

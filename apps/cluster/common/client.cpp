@@ -135,8 +135,6 @@ std::string problem_of_client_options(CliCommand command, const ConnectOptions& 
            "another user";
   if (options.project.empty()) return {};
   const ProjectUse use = project_use_of(command.path());
-  if (use == ProjectUse::harmless)
-    complain("--project has no effect: `" + command.path() + "` concerns the whole cluster");
   if (use == ProjectUse::none)
     return "`" + command.path() + "` concerns the whole cluster; leave out --project";
   if (use == ProjectUse::argument && command.given("name") != options.project)
@@ -197,7 +195,7 @@ void add_client(CliCommand command, ConnectOptions& options) {
   command
       .option("--project", options.project,
               "Names and lists concern this project; default: CLUSTER_PROJECT, else your only one, "
-              "else lists show all. Cluster-wide commands reject it or warn")
+              "else lists show all. Cluster-wide commands reject it")
       .under("Which cluster")
       .not_empty();
   command.duration("--timeout", options.timeout, "How long to look for a leader")

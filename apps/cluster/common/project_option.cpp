@@ -38,16 +38,11 @@ ProjectUse project_use_of(std::string_view command) {
                  "projects stop", "projects start", "teams create", "teams show", "teams remove",
                  "migrate", "export"}))
     return ProjectUse::argument;
-  if (is_one_of({"agents", "apis", "audit", "backup-schedule", "ca", "ca show", "demand", "doctor",
-                 "frameworks", "identities", "masters", "members", "metrics", "pools", "pools show",
-                 "teams", "tokens"}) ||
-      is_one_of({"ui", "limits", "kv leases", "kv namespaces"}))
-    return ProjectUse::harmless;
   constexpr std::string_view show = " show";
   if (!command.ends_with(show)) return ProjectUse::none;
   // The name selects the object, so a project that only filters the list has no effect.
   const ProjectUse of_list = project_use_of(command.substr(0, command.size() - show.size()));
-  return of_list == ProjectUse::scope ? ProjectUse::harmless : of_list;
+  return of_list == ProjectUse::scope ? ProjectUse::none : of_list;
 }
 
 }  // namespace cluster::app

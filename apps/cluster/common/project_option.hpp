@@ -11,7 +11,6 @@ enum class ProjectUse : std::uint8_t {
   names,     // Plain names mean this project. The default is the user's only one.
   scope,     // The option limits what the command shows or grants.
   argument,  // The command's argument names a project, and the option must agree with it.
-  harmless,  // The result is right for every project. Scripts pass the option, so it only warns.
 };
 
 // `command` is a path such as "secrets set". The result for an unknown one is `none`, so a new

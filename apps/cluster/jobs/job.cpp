@@ -63,7 +63,7 @@ void print_progress(const JobInfo& job) {
   if (failed > shown_max) {
     std::printf("and %s more, which --json shows\n", count_of(failed - shown_max, "task").c_str());
   }
-  if (job.state != JobState::failed || job.skipped) return;
+  if (job.state != JobState::failed) return;
   std::printf(
       "\n%s\n",
       with_called_name("`cluster retry " + job.id + "` runs again what has not succeeded").c_str());
@@ -72,7 +72,7 @@ void print_progress(const JobInfo& job) {
 void print_job(const JobInfo& job) {
   std::printf("%s (%s) is %s: %s\n", job.id.c_str(),
               job.kind == JobKind::service ? "service" : "batch",
-              std::string(state_text(job)).c_str(), progress_text(job).c_str());
+              std::string(to_string(job.state)).c_str(), progress_text(job).c_str());
   if (!job.message.empty()) std::printf("%s\n", terminal_line(job.message).c_str());
   if (job.kind == JobKind::batch) print_progress(job);
   const Json json = parse_json(to_json(job));

@@ -55,7 +55,7 @@ Result<JobInfo> follow_job(const Client& client, const JobHandle& handle) {
       (job.counts.failures > 0 && job.exit_code != 0))
     print_failures(client, job.id, stderr);
   if (job.exit_code == 127 && job.spec) suggest_upload(job.spec->stages.front());
-  say(std::string(state_text(job)) + (job.message.empty() ? "" : ": " + job.message));
+  say(std::string(to_string(job.state)) + (job.message.empty() ? "" : ": " + job.message));
   return job;
 }
 

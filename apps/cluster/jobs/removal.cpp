@@ -69,7 +69,7 @@ int stop_job_with(decltype(&Client::stop_job) stop, const Client& client, const 
     std::printf("%s\n", record_to_json(*job, 2).c_str());
   } else if (has_ended) {
     std::printf("job %s has ended already: %s\n", job->id.c_str(),
-                std::string(state_text(jobs->back())).c_str());
+                std::string(to_string(jobs->back().state)).c_str());
   } else {
     std::printf("%s job %s\n", waits ? "stopped" : "stopping", job->id.c_str());
   }

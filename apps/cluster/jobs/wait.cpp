@@ -59,7 +59,7 @@ int cmd_wait_for_jobs(const WaitForJobsOptions& options) {
   for (const JobHandle& handle : handles) {
     const auto job = follow_job(limit.client(), handle);
     if (!job) return limit.fail(job.error());
-    std::puts((options.json ? to_json(*job) : std::string(state_text(*job))).c_str());
+    std::puts((options.json ? to_json(*job) : std::string(to_string(job->state))).c_str());
     std::fflush(stdout);
     if (code == 0) code = job->exit_code.value_or(1);
   }

@@ -95,8 +95,8 @@ void print_state(const registry::SharedState& both) {
   print_rows("history, the oldest first", list_of_tasks(history), history.size());
   Listing jobs({{"", "JOB"}, {"", "NAME"}, {"", "STATE"}, {"", "SUBMITTED"}, {"", "MESSAGE"}});
   for (const auto& [id, job] : state.jobs()) {
-    jobs.add({id.value(), job.spec.name, std::string(to_string(job.state)),
-              utc_text(job.submitted_at), job.message});
+    jobs.add({id.value(), job.spec.name, std::string(state_text(job)), utc_text(job.submitted_at),
+              job.message});
   }
   print_rows("jobs", std::move(jobs), state.jobs().size());
   print_keys(both.keys);

@@ -140,7 +140,7 @@ void add_volume_backups(CliCommand volumes, const std::shared_ptr<VolumeScope>& 
       "    pg_restore --clean --if-exists --single-transaction --dbname=shop\n\n"
       "All files are verified against their manifests and unpacked before a task is stopped.\n"
       "The data before stays on the machine as a volume of its own, until `cluster volumes\n"
-      "--remove` deletes it.");
+      "remove` deletes it.");
 }
 
 }  // namespace cluster::app

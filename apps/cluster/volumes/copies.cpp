@@ -110,7 +110,7 @@ void add_volume_copies(CliCommand volumes, const std::shared_ptr<VolumeScope>& s
       "  cluster volumes copy db.0.data test-data --to web-9\n\n"
       "Tasks that use the volume are paused, as for a snapshot. What a copy "
       "replaces\n"
-      "stays as a volume of its own, until `cluster volumes --remove` deletes it.");
+      "stays as a volume of its own, until `cluster volumes remove` deletes it.");
 
   const CliCommand grow =
       add("grow", "Expand a volume of a service", cmd_grow, "Its name in `cluster volumes`");

@@ -98,7 +98,7 @@ void add_volume_moves(CliCommand volumes, const std::shared_ptr<VolumeScope>& sc
       "  cluster volumes move --cancel db.0.data\n\n"
       "The instance runs while its files are copied, and stops for the last difference. The "
       "masters\n"
-      "continue if this command ends. The old copy stays until `cluster volumes --remove` deletes "
+      "continue if this command ends. The old copy stays until `cluster volumes remove` deletes "
       "it.");
 }
 

@@ -74,9 +74,6 @@ void add_volumes(CliCommand program) {
         return ShownList{.json = list_of(list->volumes, wall_now()).json(),
                          .is_complete = !report_missing_volumes(*list)};
       });
-  command.option("--remove", options->remove, "The same as `cluster volumes remove`")
-      .not_empty()
-      .completes({Names::volumes});
   const CliCommand remove = command.add("remove", "Delete a volume and everything in it", run);
   remove.option("volume", options->remove, "Its name in `cluster volumes`").not_empty().required();
   add_change_options(remove, options->change, false);

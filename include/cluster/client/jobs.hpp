@@ -120,11 +120,9 @@ struct JobInfo {
   std::vector<JobFailure> failed_tasks{};  // The first 100, or all with `JobOptions::tasks`.
   std::string why_waiting{};  // Only a watch sets it, when tasks wait without progress.
   bool is_held = false;       // No task starts until `resume_job`. Lists have this member too.
-  // Its `after_jobs` were not met, and `state` is `failed`. Lists have this member too.
-  bool skipped = false;
   CLUSTER_FIELDS(id, name, kind, state, message, revision, service, version, role, task_class,
                  priority, submitted_at, ended_at, waits_for, counts, stages, spec, retried_at,
-                 exit_code, cause, failed_tasks, why_waiting, is_held, skipped)
+                 exit_code, cause, failed_tasks, why_waiting, is_held)
 };
 
 struct JobSearch {
@@ -139,13 +137,15 @@ struct JobOptions {
 };
 
 struct StageOptions {
-  std::string stage{};  // The name of a stage.
+  // The name of a stage. `retry_job` also takes several, separated by commas.
+  std::string stage{};
   CLUSTER_FIELDS(stage)
 };
 
 struct RerunOptions {
-  std::string stage{};  // The chosen tasks of this stage run again even if they have succeeded.
-  std::vector<std::string> only{};       // Chooses these stages, and `stage`.
+  // The chosen tasks of these stages, which commas separate, run again even if they have succeeded.
+  std::string stage{};
+  std::vector<std::string> only{};       // Chooses these stages, and those of `stage`.
   std::vector<std::string> inputs{};     // Chooses the tasks with these inputs.
   std::vector<std::uint32_t> indexes{};  // Chooses the tasks with these indexes, from 0.
   // Replaces the job's spec, except for its id, name and `after_jobs`. It needs the same stages,
@@ -205,8 +205,6 @@ struct OutputsOptions {
   CLUSTER_FIELDS(stage, allow_missing, by_input)
 };
 
-// Returns the state as a word, or "skipped".
-std::string_view state_text(const JobInfo&);
 // Returns "waiting", "running", "succeeded", "failed", "interrupted", "stopped" or "skipped".
 std::string_view outcome_text(const StageInfo&);
 

@@ -28,7 +28,6 @@ JobInfo job_summary(const JobRecord& job, const JobCount& counts) {
                .counts = counts};
   for (const JobId& other : job.waits_for) info.waits_for.push_back(other.value());
   info.is_held = job.is_held;
-  info.skipped = job.is_skipped;
   return info;
 }
 

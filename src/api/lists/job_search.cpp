@@ -11,24 +11,13 @@
 #include "cluster/project_names.hpp"
 
 namespace cluster::operators {
-namespace {
-
-constexpr std::string_view skipped_job_word = "skipped";
-
-std::string_view searched_state_of(const JobRecord& job) {
-  if (job.is_skipped) return skipped_job_word;
-  return to_string(job.is_stopped && !is_terminal(job.state) ? JobState::stopping : job.state);
-}
-
-}  // namespace
 
 Result<void> check_job_search(const JobSearchOptions& filter) {
   const auto& known = Words<JobState>::all;
   for (const std::string_view state : filter.states) {
-    if (state == skipped_job_word || std::ranges::count(known, state) > 0) continue;
-    return Error{Errc::invalid_argument,
-                 fmt::format("'{}' is no state of a job; the states are {} and {}", state,
-                             fmt::join(known, ", "), skipped_job_word)};
+    if (std::ranges::count(known, state) > 0) continue;
+    return Error{Errc::invalid_argument, fmt::format("'{}' is no state of a job; the states are {}",
+                                                     state, fmt::join(known, ", "))};
   }
   return {};
 }
@@ -38,7 +27,7 @@ std::function<bool(const JobRecord&)> job_filter_of(const wire::SearchJobs& requ
                                           request.filter.states.end());
   return [&request, states](const JobRecord& job) {
     return (request.project.empty() || is_in_project(request.project, job.spec.id.value())) &&
-           (states.empty() || states.contains(searched_state_of(job))) &&
+           (states.empty() || states.contains(state_text(job))) &&
            !(is_terminal(job.state) && job.ended_at < request.filter.since);
   };
 }

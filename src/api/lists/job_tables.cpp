@@ -32,10 +32,6 @@ WithText<std::uint64_t> shown_task_count(const JobInfo& job) {
           std::to_string(count.succeeded + count.failed) + "/" + std::to_string(count.total)};
 }
 
-WithText<std::string_view> shown_job_state(const JobInfo& job) {
-  return {to_string(job.state), std::string(state_text(job))};
-}
-
 WithText<std::string> shown_job_message(const JobInfo& job) {
   if (job.is_held) return {job.message, job.message.empty() ? "held" : "held; " + job.message};
   if (!job.message.empty() || job.waits_for.empty()) return {job.message, ""};
@@ -140,7 +136,7 @@ const FieldTable<JobInfo>& job_row_table() {
        {"kind", [](const Row& row) { return row.kind == JobKind::service ? "service" : "batch"; },
         "KIND", SchemaType{"=batch,service"}},
        {standing_table<Row>()},
-       {"state", shown_job_state, "STATE"},
+       {"state", [](const Row& row) { return to_string(row.state); }, "STATE"},
        {"tasks", shown_task_count, "TASKS"},
        {"waiting", [](const Row& row) { return is_terminal(row.state) ? 0 : row.counts.waiting; },
         "WAITING"},
@@ -151,7 +147,6 @@ const FieldTable<JobInfo>& job_row_table() {
        {"failures", [](const Row& row) { return row.counts.failures; }, "FAILURES"},
        {"losses", [](const Row& row) { return row.counts.losses; }, "LOSSES"},
        {"held", &Row::is_held, OnlyIf(&Row::is_held), SchemaType{"boolean|null"}},
-       {"skipped", &Row::skipped, OnlyIf(&Row::skipped), SchemaType{"boolean|null"}},
        {"submitted", age_of(&Row::submitted_at), "AGE"},
        {"ended", or_null(&Row::ended_at)},
        {"message", shown_job_message, "MESSAGE"}});
@@ -210,10 +205,6 @@ Json json_of(const JobRecord& job, JobDetails details) {
 }  // namespace cluster::operators
 
 namespace cluster {
-
-std::string_view state_text(const JobInfo& job) {
-  return job.skipped ? "skipped" : to_string(job.state);
-}
 
 std::string_view outcome_text(const StageInfo& stage) {
   if (stage.outcome == StageOutcome::open) return stage.counts.launched > 0 ? "running" : "waiting";

@@ -368,12 +368,13 @@ std::string_view to_string(JobState state) {
     case JobState::succeeded: return "succeeded";
     case JobState::failed: return "failed";
     case JobState::stopped: return "stopped";
+    case JobState::skipped: return "skipped";
   }
   return "unknown";
 }
 
 bool is_terminal(JobState state) {
-  return state == JobState::succeeded || state == JobState::failed || state == JobState::stopped;
+  return state != JobState::active && state != JobState::stopping;
 }
 
 const FrameworkId& jobs_framework() {

@@ -277,14 +277,13 @@ inline bool has_failed(const JobRecord& job) {
   return job.state == JobState::failed && !job.is_skipped;
 }
 
-// For its users, a batch is stopping while its clean-up runs.
+// For its users, a batch is stopping while its clean-up runs. A skipped job is stored as failed.
 inline JobState shown_state(const JobRecord& job) {
+  if (job.is_skipped) return JobState::skipped;
   return job.is_stopped && job.state == JobState::active ? JobState::stopping : job.state;
 }
 
-inline std::string_view state_text(const JobRecord& job) {
-  return job.is_skipped ? "skipped" : to_string(shown_state(job));
-}
+inline std::string_view state_text(const JobRecord& job) { return to_string(shown_state(job)); }
 
 inline std::uint32_t next_attempt(const JobRecord& job, const JobTask& task) {
   return std::max(job.attempt_base, task.attempt) + 1;

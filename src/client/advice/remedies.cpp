@@ -162,8 +162,7 @@ std::string command_of_remedy(const Remedy& remedy, bool is_joined) {
     case empty_volume: return command_about("volumes use", name, " --empty" + instance);
     case assign_volume:
       return command_about("volumes assign", name, option_words("agent", agent) + " --role ROLE");
-    case remove_volume:
-      return "cluster volumes" + option_words("remove", name) + option_words("agent", agent);
+    case remove_volume: return command_about("volumes remove", name, option_words("agent", agent));
     case stop_service: return command_about("scale --force", name) + " 0";
   }
   return {};

@@ -126,7 +126,7 @@ TEST_CASE("the limit for tasks covers frameworks, but not what waits in arrays",
     world.apply_all();
     CHECK(world.state.open_tasks() == 1);
   }
-  CHECK(world.metric("cluster_master_cpus_used") == 1);
+  CHECK(world.metric("cluster_master_cpus_reserved") == 1);
   CHECK(world.metric("cluster_master_role_share{role=\"*\"}") == 0.25);
 }
 

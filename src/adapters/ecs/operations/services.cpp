@@ -191,10 +191,9 @@ Result<Json> create_service(const Call& call) {
                {"createdAt", seconds_of(call.now)},
                {"request", call.in.has("clientToken") ? sha256_hex(marathon::printed(call.request))
                                                       : call.invocation}};
-  // ECS refuses this, but clients of release 1.0 may rely on the default of 0.
-  if (!call.in.has("desiredCount") && call.in.text("schedulingStrategy") != "DAEMON")
-    note["lacksCount"] = true;
   if (auto valid = check_findings(call.in.findings()); !valid) return valid.error();
+  if (!call.in.has("desiredCount") && call.in.text("schedulingStrategy") != "DAEMON")
+    return invalid("DesiredCount is missing.");
   const auto known = cluster->client.service(name).get();
   if (known) {
     if (known->is_stopping) return invalid("Unable to Start a service that is still Draining.");

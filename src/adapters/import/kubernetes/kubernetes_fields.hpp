@@ -62,7 +62,7 @@ inline constexpr FieldTable stateful_set_fields{
        "podManagementPolicy serviceName"},
       {without_effect, "revisionHistoryLimit", no_history},
       {unsupported, "persistentVolumeClaimRetentionPolicy",
-       "volumes stay until `cluster volumes --remove`"},
+       "volumes stay until `cluster volumes remove`"},
       {unsupported, "ordinals", "instances are numbered from 0", true}}}};
 inline constexpr FieldTable daemon_set_fields{
     "DaemonSet",

@@ -146,7 +146,7 @@ Result<void> ExternalVolumes::attach_once(const VolumeMount& mount, const Volume
   if (::access(local.c_str(), F_OK) == 0) {
     return Error{Errc::already_exists,
                  "this machine has a volume of that name on its own disk; leave out csi, choose "
-                 "another name, or delete it with `cluster volumes --remove`"};
+                 "another name, or delete it with `cluster volumes remove`"};
   }
   std::unique_lock lock(mutex_);
   const bool has_other_users = users_of(name) > 1;

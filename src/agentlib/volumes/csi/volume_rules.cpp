@@ -63,7 +63,7 @@ Result<VolumeRecord> record_for(const VolumeMount& mount, VolumeRecord known,
   if (!is_same && !known.driver.empty() && (is_mounted || !known.is_given)) {
     return Error{Errc::already_exists,
                  "that is the volume " + known.id + " of the plug-in " + known.driver +
-                     "; choose another name, or delete it with `cluster volumes --remove`"};
+                     "; choose another name, or delete it with `cluster volumes remove`"};
   }
   if (has_other_users && access == VolumeAccess::one_writer) {
     return Error{Errc::permission, "another task uses it, and it is not shared"};

@@ -110,7 +110,7 @@ Result<void> use_empty_volume(const ClusterState& state, const VolumeHome& named
     if (!home.csi.driver.empty() && !home.agent.empty()) {
       return refused_change("the volume " + home.volume +
                             " is external; stop its instance and delete it with `cluster volumes "
-                            "--remove`, or use `cluster replace-machine` if its machine is lost");
+                            "remove`, or use `cluster replace-machine` if its machine is lost");
     }
     if (is_named) home.csi = {};
     if (!stays) home.agent.clear();

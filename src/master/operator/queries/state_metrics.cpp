@@ -89,11 +89,11 @@ Metrics state_metrics(const ClusterState& state, const Metrics& of_core) {
                           "Tasks of active jobs that are not launched.", waiting));
   metrics.push_back(gauge("cluster_master_cpus", "Processors of registered agents.", sums.cpus));
   metrics.push_back(
-      gauge("cluster_master_cpus_used", "Processors of registered agents that tasks reserve.",
+      gauge("cluster_master_cpus_reserved", "Processors of registered agents that tasks reserve.",
             without_reclaimed(sums.cpus_used, of_core, "cluster_master_cpus_reclaimed")));
   metrics.push_back(
       gauge("cluster_master_memory_bytes", "Memory of registered agents.", sums.memory * mebibyte));
-  metrics.push_back(gauge("cluster_master_memory_used_bytes",
+  metrics.push_back(gauge("cluster_master_memory_reserved_bytes",
                           "Memory of registered agents that tasks reserve.",
                           without_reclaimed(sums.memory_used * mebibyte, of_core,
                                             "cluster_master_memory_reclaimed_bytes")));

@@ -49,7 +49,7 @@ wire::ScheduleRows schedule_rows(const View& view, const wire::GetSchedules& req
                              .revision = document.revision(),
                              .active_run = std::move(health.active_run),
                              .problem = std::move(health.problem)});
-    if (latest != nullptr) response.rows.back().last_state = to_string(latest->state);
+    if (latest != nullptr) response.rows.back().last_state = state_text(*latest);
   }
   for (wire::ScheduleRow& row : response.rows) add_coming_times(row, response.rows.size());
   return response;

@@ -151,7 +151,7 @@ Result<std::optional<VolumeSet>> find_forgotten_move(const EvacuationFacts& fact
   if (holders.size() > 1) {
     return Error{Errc::failed, "agent " + set.to +
                                    " has newer copies of only some of these volumes; remove the "
-                                   "unwanted ones with `cluster volumes --remove`"};
+                                   "unwanted ones with `cluster volumes remove`"};
   }
   if (holders.empty() || holders.contains(from)) return std::optional<VolumeSet>();
   set.step = VolumeSetStep::switching;

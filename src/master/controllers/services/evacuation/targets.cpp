@@ -145,7 +145,7 @@ SetTarget find_set_target(const EvacuationFacts& facts, const VolumeUsers& users
       result.occupied.push_back(id.value());
       result.problem = unsuitable +
                        "it has another volume of the same name; add an agent, remove one with "
-                       "`cluster volumes --remove`, or drain with --force";
+                       "`cluster volumes remove`, or drain with --force";
     } else if (const std::pair rank{*missing, Scalar() - free.cpus()}; !best || rank < *best) {
       best = rank;
       result.agent = id;
