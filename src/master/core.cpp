@@ -189,9 +189,6 @@ void Core::on_event(Timestamp at, const ClusterEvent& event, Effects& effects) {
     case Kind::task_launched: return parts_.tasks.on_launched(at, event, effects);
     case Kind::task_kill_requested: return parts_.tasks.send_kill(event.task, effects);
     case Kind::task_ended: return parts_.tasks.on_ended(at, event, effects);
-    case Kind::format_raised:
-      parts_.agents.on_format_raised(at, effects);
-      return parts_.frameworks.on_format_raised(effects);
     case Kind::access_changed:
       parts_.agents.check_rights(at, effects);
       return parts_.frameworks.check_rights(at, effects);
@@ -200,6 +197,7 @@ void Core::on_event(Timestamp at, const ClusterEvent& event, Effects& effects) {
       if (documents::maintenance.has_name(event.document))
         parts_.agents.on_schedule_changed(at, effects);
       return;
+    case Kind::format_raised:
     case Kind::task_acknowledged:
     case Kind::secret_changed:
     case Kind::audit_recorded:

@@ -97,7 +97,12 @@ struct MasterDriver::Impl {
         send_pings();
       });
     });
-    again = host.make_alarm([this] { run([this] { begin(); }); });
+    again = host.make_alarm([this] {
+      run([this] {
+        begin();
+        start();
+      });
+    });
     if (options.serves_tasks) {
       agents.serve();
       host.transport().serve(listener, Lane::scheduler, &schedulers);
@@ -236,9 +241,9 @@ struct MasterDriver::Impl {
       };
     }
     if (writer) {
-      if (batcher.take(propose.command, done, registry.state().format())) return flush_later();
+      if (batcher.take(propose.command, done)) return flush_later();
       annotator.annotate(registry.state(), host.wall_now(), propose.command);
-      Bytes entry = encode_entry(propose.command, entry_size_max, registry.state().format());
+      Bytes entry = encode_entry(propose.command, entry_size_max);
       // The log would refuse it, and a refused entry ends the term.
       if (entry.size() <= entry_size_max) {
         proposals.add(std::move(entry), std::move(done));
@@ -305,14 +310,33 @@ struct MasterDriver::Impl {
                           .leader = options.self,
                           .cluster = options.cluster,
                           .events = {election}};
-    append({encode(first)}, [this](const std::vector<Position>& at) {
-      barrier = at.front();
+    agreement_ends = host.now() + options.format_agreement_max;
+    start_after({encode(first)});
+  }
+
+  void start_after(std::vector<Bytes> entries) {
+    barrier.reset();
+    append(std::move(entries), [this](const std::vector<Position>& at) {
+      barrier = at.back();
       start();
     });
   }
 
+  // No member is asked, because the log refuses those that cannot read this format.
+  void raise_format() {
+    const ClusterState& state = registry.state();
+    if (state.format() == registry::format_first && host.now() < agreement_ends)
+      return again->set(agreement_ends);
+    logger.info("raises the state's format", "to", registry::format_oldest_served);
+    // In the oldest formats, the first `BeginTerm` has not noticed that a backup was restored.
+    const BeginTerm second{
+        .term = writer->term(), .leader = options.self, .cluster = options.cluster};
+    start_after({encode(state.raise_to_served()), encode(second)});
+  }
+
   void start() {
     if (core || !barrier || registry.applied() < *barrier) return;
+    if (registry.state().format() < registry::format_oldest_served) return raise_format();
     core = std::make_unique<Core>(registry.state(), options, logger, writer->term(), moment(),
                                   counters, absences);
     for (const auto& [id, open] : sessions) core->opened(moment(), id, open.lane, open.peer);
@@ -526,6 +550,7 @@ struct MasterDriver::Impl {
   std::optional<Log::Writer> writer;  // Set while this member leads and no append has failed.
   std::uint64_t epoch = 0;  // Grows with each `writer`; results of an older one are ignored.
   std::optional<Position> barrier;
+  Time agreement_ends{};  // See `MasterOptions::format_agreement_max`.
   Proposals proposals{[this](std::vector<Bytes> entries, Proposals::Appended appended) {
     append(std::move(entries), std::move(appended));
   }};

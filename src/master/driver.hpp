@@ -2,9 +2,10 @@
 // makes this member the leader. src/master/operator serves operators' tools.
 //
 // When this member leads, the driver appends `BeginTerm` and starts a `Core` once that is applied:
-// everything that earlier leaders committed is known here by then. Commands are appended through
-// the term's `Log::Writer`. After a failed append the core is stopped, and started again if this
-// member still leads. While another member leads, sessions are redirected or carried to it.
+// everything that earlier leaders committed is known here by then. A state below
+// `format_oldest_served` is first raised to that. Commands are appended through the term's
+// `Log::Writer`. After a failed append the core is stopped, and started again if this member still
+// leads. While another member leads, sessions are redirected or carried to it.
 //
 // The driver is created, used and destroyed on the node thread. `log` and `registry` must outlive
 // it.

@@ -9,7 +9,7 @@ namespace {
 constexpr Duration report_age_max = std::chrono::seconds(60);
 // Counting reads all agents, so a large cluster is counted less often.
 constexpr Duration count_pause_per_agent = std::chrono::microseconds(100);
-// Agents of release 1.0 also report a new leader that is still busy with the others' handshakes.
+// A new leader may still be busy with the handshakes of agents that have no home.
 constexpr Duration admission_time_per_agent = std::chrono::milliseconds(20);
 
 }  // namespace

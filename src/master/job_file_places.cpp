@@ -102,8 +102,6 @@ std::vector<wire::JobFileHolder> job_file_holders(const ClusterView& view, const
           !is_evacuated(*agent) || agent->labels.at(evacuation_label) != evacuated_by_force;
       row.problem = "they were copied to agent " + files.absent.value() +
                     ", which is not connected; start it, or declare it gone";
-    } else if (view.format < registry::format_of_job_file_moves) {
-      row.problem = "not all masters are upgraded";
     } else if (!may_move_job_files(live, id)) {
       row.problem = "the agent is too old, or has a launcher of its own";
     } else if (places.size() == places.count(id)) {

@@ -53,6 +53,9 @@ struct MasterOptions {
   Duration offer_timeout{};  // Offers are rescinded after this time; 0: never.
   // Minimum time between two rounds of offers.
   Duration allocation_interval = std::chrono::milliseconds(5);
+  // The leader of a new cluster waits this long for its masters to agree on their newest format,
+  // before it begins with `format_oldest_served`.
+  Duration format_agreement_max{};
   bool serves_tasks = true;            // False: refuses agents and schedulers.
   std::shared_ptr<SecretBox> secrets;  // Null: tasks that use secrets are refused.
   // Proves that a request comes from this process, on clusters without TLS too. Random, and told to

@@ -97,8 +97,7 @@ bool is_arriving_copy(const ClusterState& state, const std::string& volume, cons
 }
 
 bool may_have_forgotten_fork(const ClusterState& state, const std::string& volume) {
-  return registry::restored_at(state) != 0 && state.format() >= format_of_backup_states &&
-         registry::recoveries_of(state, volume).empty() &&
+  return registry::restored_at(state) != 0 && registry::recoveries_of(state, volume).empty() &&
          !registry::is_fenced(state.tables(), volume) &&
          !is_handed_over(state, volume, [](const VolumeSet&) { return true; });
 }

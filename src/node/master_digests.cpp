@@ -1,6 +1,5 @@
 #include "node/master_digests.hpp"
 
-#include <chrono>
 #include <utility>
 #include <vector>
 
@@ -10,9 +9,6 @@
 
 namespace cluster::node {
 namespace {
-
-constexpr Duration new_format_wait_max = std::chrono::seconds(2);
-constexpr Duration new_format_interval = std::chrono::milliseconds(5);
 
 Result<std::string> difference_of(SnapshotReader& here, SnapshotReader& there) {
   auto ours = registry::restore_shared(here);
@@ -39,41 +35,21 @@ MasterDigests::MasterDigests(runtime::Host& host, Log& log, registry::RegistryDr
               // After an upgrade, comparisons are also how masters agree on the newer format.
               .has_news =
                   [&registry, compares = options.interval > Duration()](Position since) {
-                    if (!compares) return registry.state().format() == registry::format_first;
-                    return registry.last_change() > since ||
-                           registry.state().format() < registry::format_newest();
+                    const ClusterState& state = registry.state();
+                    const bool is_behind = state.format() < registry::format_newest();
+                    if (!compares) return is_behind && !state.has_earlier_permissions();
+                    return is_behind || registry.last_change() > since;
                   },
               .is_urgent =
                   [&registry] { return registry.state().format() < registry::format_newest(); },
-              .difference = difference_of}),
-      has_old_member_(registry::format_newest() == registry::format_first),
-      alarm_(host.make_alarm([this] { release_waiting(); })) {
+              .difference = difference_of}) {
   registry_.on_note([this](Position at, const registry::DigestNote& note) { on_note(at, note); });
 }
 
 MasterDigests::~MasterDigests() { registry_.on_note(nullptr); }
 
-bool MasterDigests::expects_new_format() const {
-  return registry_.state().format() == registry::format_first && !has_old_member_;
-}
-
-void MasterDigests::after_new_format(Callback then) {
-  waiting_.push_back(std::move(then));
-  if (waiting_.size() > 1) return;
-  wait_ends_ = host_.now() + new_format_wait_max;
-  alarm_->set(host_.now());
-}
-
-void MasterDigests::release_waiting() {
-  if (expects_new_format() && host_.now() < wait_ends_)
-    return alarm_->set(host_.now() + new_format_interval);
-  for (Callback& then : std::exchange(waiting_, {})) then();
-}
-
 void MasterDigests::on_note(Position at, const registry::DigestNote& note) {
   if (const auto* report = std::get_if<registry::ReportDigest>(&note)) {
-    // This is an upgrade, which must go on while a member is down.
-    if (registry::format_up_to(report->reads) == registry::format_first) has_old_member_ = true;
     formats_.on(*report);
     raise_format();
     return watch_.on_report(*report);

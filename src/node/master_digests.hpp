@@ -4,9 +4,7 @@
 // docs/concepts/key-value-store.md, "Formats".
 #pragma once
 
-#include <memory>
 #include <string>
-#include <vector>
 
 #include "cluster/log.hpp"
 #include "master/replica/driver.hpp"
@@ -17,7 +15,7 @@
 namespace cluster::node {
 
 struct MasterDigestOptions {
-  // 0: this master takes part in comparisons, but starts them only to leave the first format.
+  // 0: this master takes part in comparisons, but starts them only in a new cluster.
   Duration interval = std::chrono::seconds(60);
   std::string directory;  // Differences are written here.
   std::string version;    // The version of this program.
@@ -33,15 +31,9 @@ class MasterDigests {
 
   registry::DigestWatch& watch() { return watch_; }
 
-  // True while the state has its first format, unless a member is known to read no other.
-  bool expects_new_format() const;
-  // Calls back when that is over: after a few seconds at most, because a member may be down.
-  void after_new_format(Callback);
-
  private:
   void on_note(Position at, const registry::DigestNote&);
   void raise_format();
-  void release_waiting();
 
   runtime::Host& host_;
   Log& log_;
@@ -50,10 +42,6 @@ class MasterDigests {
   const Logger logger_;
   registry::FormatAgreement formats_;
   registry::DigestWatch watch_;
-  bool has_old_member_;
-  Time wait_ends_{};
-  std::vector<Callback> waiting_;
-  std::unique_ptr<runtime::Alarm> alarm_;
 };
 
 }  // namespace cluster::node

@@ -107,6 +107,7 @@ void MasterNode::begin(const MasterNodeOptions& options) {
                             .partition_timeout = options.partition_timeout,
                             .agent_loss_burst_percent = options.agent_loss_burst_percent,
                             .offer_timeout = options.offer_timeout,
+                            .format_agreement_max = std::chrono::seconds(2),
                             .serves_tasks = options.leads_tasks,
                             .secrets = options.secrets,
                             .own_token = random_token(),
@@ -159,9 +160,6 @@ void MasterNode::begin(const MasterNodeOptions& options) {
           .metrics = [this] { return process_metrics(); },
           .secrets = options.secrets,
           .images = [this] { return controller<master::RequestResolver>(); },
-          .expects_new_format = [this] { return digests_->expects_new_format(); },
-          .after_new_format =
-              [this](Callback then) { digests_->after_new_format(std::move(then)); },
           .own_backups = [this]() -> std::optional<wire::AdminBody> {
             auto schedule = backups_ ? backups_->schedule() : std::nullopt;
             if (!schedule) return std::nullopt;

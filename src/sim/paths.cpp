@@ -203,8 +203,6 @@ Paths harder_paths(WorkloadKind workload) {
               "a wall clock jumped",
               "all agents were cut off",
               "an agent was cloned",
-              "an agent was upgraded",
-              "an agent without homes registered",
               "an uplink broke",
               "an uplink stalled",
               "the leader lost all agents",

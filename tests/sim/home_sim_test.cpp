@@ -3,7 +3,6 @@
 #include <set>
 #include <string>
 
-#include "api/model/format.hpp"
 #include "sim/tasks/homes.hpp"
 #include "tests/catch.hpp"
 
@@ -19,7 +18,10 @@ struct HomeCluster {
     cluster.start_all();
     pass(4s);
     // Agents that start during an election may all end up at its winner.
-    for (SimAgent& agent : cluster.agents()) cluster.upgrade(agent);
+    for (SimAgent& agent : cluster.agents()) {
+      cluster.crash(agent);
+      cluster.start(agent);
+    }
     pass(4s);
     submit("db");
     cluster.checker().expect_survival(true);
@@ -174,25 +176,8 @@ TEST_CASE("agents that reach only followers work without a new leader", "[sim][h
   CHECK(run.cluster.terms() == terms);
 }
 
-TEST_CASE("agents without homes follow the leader beside those with homes", "[sim][homes]") {
-  HomeCluster run(1);
-  SimAgent& old = run.cluster.agents().front();
-  run.cluster.crash(old);
-  old.uses_homes = false;
-  run.cluster.start(old);
-  run.pass(2s);
-  CHECK(home_of(run.cluster, old) == &run.leader());
-
-  run.cluster.crash(run.leader());
-  run.pass(5s);
-
-  CHECK(home_of(run.cluster, old) == &run.leader());
-  CHECK(run.agents_at(run.leader()) < 8);
-  run.check_unharmed();
-}
-
 TEST_CASE("homes send their agents to a leader that takes no uplinks", "[sim][homes]") {
-  HomeCluster run(1, {.agents = 8, .old_format = registry::format_newest()});
+  HomeCluster run(1, {.agents = 8, .takes_uplinks = false});
 
   CHECK(run.agents_at(run.leader()) == 8);
 }

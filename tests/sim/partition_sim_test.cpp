@@ -15,9 +15,8 @@ struct BusyCluster {
   struct Shape {
     std::uint32_t agents = 3;
     Duration task_time = Duration::max();  // Otherwise the job is a batch.
-    std::uint32_t format = 0;
     int exit_code = 0;
-    bool uses_homes = true;
+    bool takes_uplinks = true;
   };
   explicit BusyCluster(Shape shape) : cluster(world, network, options_of(shape)) {
     cluster.start_all();
@@ -42,8 +41,7 @@ struct BusyCluster {
                 [shape](auto&&...) {
                   return TaskPlan{.runs = shape.task_time, .exit = {.code = shape.exit_code}};
                 },
-            .format = shape.format,
-            .uses_homes = shape.uses_homes};
+            .takes_uplinks = shape.takes_uplinks};
   }
   void pass(Duration time) {
     const Time until = world.now() + time;
@@ -104,13 +102,10 @@ TEST_CASE("a batch that has finished during a partition does not run again", "[s
   CHECK(run.violation() == "");
 }
 
-TEST_CASE("failures during a partition count once, also if the losses preceded the event history",
-          "[sim][partition]") {
-  BusyCluster run({.agents = 1, .task_time = 2s, .format = GENERATE(9u, 10u), .exit_code = 1});
+TEST_CASE("failures during a partition count once", "[sim][partition]") {
+  BusyCluster run({.agents = 1, .task_time = 2s, .exit_code = 1});
   run.cluster.cut_agents_off();
   run.pass(6s);
-  REQUIRE(run.cluster.propose(RaiseFormat{.format = 10}));
-  run.pass(1s);
   run.network.heal();
   run.pass(8s);
   CHECK_FALSE(run.state().events().empty());
@@ -138,7 +133,7 @@ TEST_CASE("a machine that joins while its pool deletes it gets no tasks", "[sim]
 }
 
 TEST_CASE("a leader that agents without homes cannot reach hands over once", "[sim][partition]") {
-  BusyCluster run({.agents = GENERATE(1u, 3u), .uses_homes = false});
+  BusyCluster run({.agents = GENERATE(1u, 3u), .takes_uplinks = false});
   const std::uint64_t terms = run.cluster.terms();
   run.cluster.cut_agents_off(run.cluster.leader());
   run.pass(10s);
@@ -190,34 +185,26 @@ TEST_CASE("a clone gets nothing, also from the next leader", "[sim][partition]")
   CHECK(run.running() == run.first);
 }
 
-TEST_CASE("restored masters use no attempt twice, and the checker finds it if they do",
-          "[sim][partition]") {
-  const std::uint32_t format = GENERATE(9u, 10u);
-  BusyCluster run({.agents = 1, .format = format});
+TEST_CASE("restored masters use no attempt twice", "[sim][partition]") {
+  BusyCluster run({.agents = 1});
   const MastersBackup backup = run.cluster.back_up();
   run.cluster.propose(KillTask{{jobs_framework(), TaskId("j.main.0.1")}});
   run.pass(2s);
   REQUIRE(run.running().contains("j.main.0.2"));
   run.cluster.restore(backup);
   run.pass(6s);
-  if (format == 9) {
-    CHECK_THAT(run.violation(),
-               Catch::Contains("j.main.0.2 of framework jobs was started 2 times"));
-  } else {
-    CHECK(run.running() == std::set<std::string>{"j.main.0.1002", "j.main.1.1"});
-    CHECK(run.violation() == "");
-  }
+  CHECK(run.running() == std::set<std::string>{"j.main.0.1002", "j.main.1.1"});
+  CHECK(run.violation() == "");
 }
 
-TEST_CASE("the checker finds agents and tasks that a partition has cost", "[sim][partition]") {
-  const std::uint32_t agents = GENERATE(1u, 2u);
-  BusyCluster run({.agents = agents, .format = 9});
+TEST_CASE("the checker finds an agent that a partition has cost", "[sim][partition]") {
+  BusyCluster run({.agents = 2});
   run.cluster.checker().expect_survival(true);
   run.set_cut(0, true);
   run.pass(4s);
   run.network.heal();
   run.pass(2s);
-  CHECK_THAT(run.violation(), Catch::Contains(agents == 1 ? "was killed when" : "was given up"));
+  CHECK_THAT(run.violation(), Catch::Contains("was given up"));
 }
 
 TEST_CASE("the checker finds a clone that the masters cannot tell from the original",

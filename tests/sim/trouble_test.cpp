@@ -14,13 +14,12 @@ using namespace std::chrono_literals;
 
 // One agent with four CPUs, and one job.
 struct TroubledCluster {
-  explicit TroubledCluster(std::uint32_t format = 0, Duration agents_clock_error = {})
+  explicit TroubledCluster(Duration agents_clock_error = {})
       : cluster(world, network,
                 {.agents = 1,
                  .resources = *Resources::parse("cpus:4"),
                  .features = {{"checks"}, {"restart"}, {"priority"}},
                  .plan = [this](auto&&...) { return plan; },
-                 .format = format,
                  .pace = 10}) {
     stage.command.argv = {"run"};
     stage.resources = *Resources::parse("cpus:1");
@@ -104,7 +103,7 @@ struct TroubledCluster {
 TEST_CASE("a crash loop is one event, and the next leader records its end", "[sim][trouble]") {
   const Duration agents_clock_error = GENERATE(0min, -30min, 30min);
   CAPTURE(agents_clock_error.count());
-  TroubledCluster run(0, agents_clock_error);
+  TroubledCluster run(agents_clock_error);
   run.plan = {.runs = 6s, .exit = {.code = 3}};
   run.stage.settings.restart.restarts_max = GENERATE(0U, 100U);
   run.submit(JobKind::service);
@@ -152,7 +151,7 @@ TEST_CASE("one crash of each instance is no crash loop", "[sim][trouble]") {
 TEST_CASE("a new leader does not repeat lost readiness or OOM kills", "[sim][trouble]") {
   const Duration agents_clock_error = GENERATE(0min, -30min, 30min);
   CAPTURE(agents_clock_error.count());
-  TroubledCluster run(0, agents_clock_error);
+  TroubledCluster run(agents_clock_error);
   run.plan.healthy_for = 20s;
   HealthCheck& check = run.stage.settings.checks.emplace_back();
   check.purpose = CheckPurpose::readiness;
@@ -172,9 +171,8 @@ TEST_CASE("a new leader does not repeat lost readiness or OOM kills", "[sim][tro
   CHECK(run.count("task_oom_killed") == 3);
 }
 
-TEST_CASE("from format 11, the end of a task is never dated before its launch", "[sim][trouble]") {
-  const std::uint32_t format = GENERATE(10U, 11U);
-  TroubledCluster run(format);
+TEST_CASE("the end of a task is never dated before its launch", "[sim][trouble]") {
+  TroubledCluster run;
   run.submit(JobKind::batch);
   const WallTime launched_at = run.state().tasks().at(run.task()).launched_at;
 
@@ -186,13 +184,13 @@ TEST_CASE("from format 11, the end of a task is never dated before its launch", 
 
   REQUIRE(run.count("task_failed") == 1);
   for (const auto& [key, row] : run.state().events()) {
-    if (row.first.kind == "task_failed") CHECK((row.last_at >= launched_at) == (format == 11));
+    if (row.first.kind == "task_failed") CHECK(row.last_at >= launched_at);
   }
 }
 
 TEST_CASE("the leader measures an agent's clock, and dates its reports", "[sim][clocks]") {
   const std::chrono::seconds error = GENERATE(0min, -10min, 1440min);
-  TroubledCluster run(0, error);
+  TroubledCluster run(error);
   run.plan = {.runs = 6s, .exit = {.code = 3}};
   const WallTime begun = run.now();
   run.submit(JobKind::batch);
@@ -328,34 +326,21 @@ TEST_CASE("a cancelled drain has no deadline, and its kills cost no attempt", "[
   CHECK(run.instance().failures == 0);
 }
 
-TEST_CASE("in format 10, a drain has no deadline and cannot be cancelled", "[sim][trouble]") {
-  TroubledCluster run(10);
-  run.plan.stops_after = 20s;
-  run.submit(JobKind::batch);
-
-  run.drain(1h);
-  run.reactivate();
-
-  CHECK(run.state().tasks().at(run.task()).kill_requested);
-  CHECK(run.agent().service == AgentRecord::Service::draining);
-}
-
-TEST_CASE("from format 11, an operator's kill cancels one task of an array", "[sim][trouble]") {
-  const std::uint32_t format = GENERATE(10U, 11U);
-  TroubledCluster run(format);
+TEST_CASE("an operator's kill cancels one task of an array", "[sim][trouble]") {
+  TroubledCluster run;
   run.plan.runs = 30s;
   run.stage.instances = 2;
   run.stage.settings.inputs = {"a", "b"};
-  run.stage.attempts_max = format == 11 ? 3 : 1;
+  run.stage.attempts_max = 3;
   run.submit(JobKind::batch);
-  if (format == 11) run.drain(1h);
+  run.drain(1h);
 
   run.propose(StopTask{.key = run.task(), .cause = {.reason = "operator"}});
   run.pass(40s);
 
   CHECK(run.job().state == JobState::failed);
   CHECK(run.instance(0).attempt == 1);
-  CHECK((run.instance(1).state == JobTask::State::succeeded) == (format == 11));
+  CHECK(run.instance(1).state == JobTask::State::succeeded);
 }
 
 }  // namespace cluster::sim

@@ -27,11 +27,9 @@ function(cluster_with_format name format)
   target_link_libraries(${name} PRIVATE cluster_app)
   cluster_precompiled(${name} cluster_precompiled_program)
 endfunction()
-cluster_with_format(cluster_first 4)
-cluster_with_format(cluster_format_10 10)
 cluster_with_format(cluster_previous 12)  # The format of the last release.
 add_custom_target(system_test_programs)
-add_dependencies(system_test_programs cluster_program cluster_first cluster_format_10 cluster_previous log_node sync_fault
+add_dependencies(system_test_programs cluster_program cluster_previous log_node sync_fault
   clock_shift convert_layer embedded_node)
 file(GLOB files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/test_*.py)
 if(NOT CLUSTER_ADAPTERS)
@@ -45,5 +43,5 @@ foreach(file IN LISTS files)
   set_tests_properties(${name} PROPERTIES
     LABELS system
     TIMEOUT 900
-    ENVIRONMENT "CLUSTER_PROGRAM=$<TARGET_FILE:cluster_program>;CLUSTER_FIRST=$<TARGET_FILE:cluster_first>;CLUSTER_FORMAT_10=$<TARGET_FILE:cluster_format_10>;CLUSTER_PREVIOUS=$<TARGET_FILE:cluster_previous>;CLUSTER_LOG_NODE=$<TARGET_FILE:log_node>;CLUSTER_SYNC_FAULT=$<TARGET_FILE:sync_fault>;CLUSTER_CLOCK_SHIFT=$<TARGET_FILE:clock_shift>;CLUSTER_CONVERT_LAYER=$<TARGET_FILE:convert_layer>;CLUSTER_EMBEDDED_NODE=$<TARGET_FILE:embedded_node>;CLUSTER_TEST_SLOWNESS=${slowness};CLUSTER_HAS_ADAPTERS=$<BOOL:${CLUSTER_ADAPTERS}>;PYTHONDONTWRITEBYTECODE=1")
+    ENVIRONMENT "CLUSTER_PROGRAM=$<TARGET_FILE:cluster_program>;CLUSTER_PREVIOUS=$<TARGET_FILE:cluster_previous>;CLUSTER_LOG_NODE=$<TARGET_FILE:log_node>;CLUSTER_SYNC_FAULT=$<TARGET_FILE:sync_fault>;CLUSTER_CLOCK_SHIFT=$<TARGET_FILE:clock_shift>;CLUSTER_CONVERT_LAYER=$<TARGET_FILE:convert_layer>;CLUSTER_EMBEDDED_NODE=$<TARGET_FILE:embedded_node>;CLUSTER_TEST_SLOWNESS=${slowness};CLUSTER_HAS_ADAPTERS=$<BOOL:${CLUSTER_ADAPTERS}>;PYTHONDONTWRITEBYTECODE=1")
 endforeach()

@@ -1,4 +1,4 @@
-"""Masters of an earlier version are replaced by this version, one at a time and under load."""
+"""Masters of the previous release are replaced by this version, one at a time and under load."""
 import json
 import os
 import re
@@ -11,12 +11,10 @@ import unittest
 
 from harness import PROGRAM, SLOWNESS, Submitter, free_ports, kill_all, processes_of, program, until
 
-FIRST = os.environ.get("CLUSTER_FIRST", "")
-FORMAT_10 = os.environ.get("CLUSTER_FORMAT_10", "")
 PREVIOUS = os.environ.get("CLUSTER_PREVIOUS", "")
 MEMBERS = (1, 2, 3)
 # The newest format of the cluster's state that each version reads.
-FORMAT = {FIRST: 4, FORMAT_10: 10, PREVIOUS: 12, PROGRAM: 13}
+FORMAT = {PREVIOUS: 12, PROGRAM: 13}
 
 
 class Masters:
@@ -87,12 +85,6 @@ class UpgradeTest(unittest.TestCase):
     def test_three_masters_are_upgraded_one_by_one_under_load_and_nothing_is_lost(self):
         self.upgrade_from(PREVIOUS)
 
-    def test_so_are_masters_with_format_10(self):
-        self.upgrade_from(FORMAT_10)
-
-    def test_so_are_masters_of_the_first_release(self):
-        self.upgrade_from(FIRST)
-
     def test_doctor_names_the_masters_of_an_earlier_release(self) -> None:
         masters = Masters()
         self.addCleanup(masters.remove)
@@ -113,8 +105,6 @@ class UpgradeTest(unittest.TestCase):
             masters.start(member, old)
         masters.json("status", "--wait", f"{60 * SLOWNESS:.0f}s")
         until(lambda: masters.format_of(1) == FORMAT[old], 120, "all have their format")
-        if old == FIRST:
-            self.assertIn("can't hold this yet", masters.ask("build", "web", masters.base, patience=1).stderr)
         submitter = Submitter(masters.submit)
         submitter.start()
         self.addCleanup(submitter.join)
@@ -131,12 +121,6 @@ class UpgradeTest(unittest.TestCase):
             known = masters.comparisons_of(member) or 0
             until(lambda: (masters.comparisons_of(member) or 0) >= known + 2, 60, "comparisons")
 
-        def submit_with_settings(patience=60):
-            path = f"{masters.base}/settings.toml"
-            with open(path, "w", encoding="utf-8") as file:
-                file.write('name = "with-settings"\nuser = "nobody"\ncommand = ["true"]\n')
-            return masters.ask("submit", path, patience=patience)
-
         goes_on()
         for member in MEMBERS[:-1]:
             masters.stop(member)
@@ -145,10 +129,6 @@ class UpgradeTest(unittest.TestCase):
             # Two versions work together with the features that both have.
             compares(member)
             self.assertEqual(masters.format_of(member), FORMAT[old])
-            if old == FIRST:  # The command waits as long as it may for the masters to be able to store the job.
-                self.assertIn("can't hold this yet", submit_with_settings(patience=2).stderr)
-        if FORMAT[old] < 11:
-            self.assertIn("can't hold this yet", masters.ask("can-i", "ingress", patience=2).stderr)
         masters.stop(MEMBERS[-1])
         goes_on()
         compares(MEMBERS[0])
@@ -164,13 +144,12 @@ class UpgradeTest(unittest.TestCase):
         for member in MEMBERS:
             until(lambda m=member: masters.format_of(m) == FORMAT[PROGRAM], 120,
                   "all have the newer format")
-        self.assertEqual(submit_with_settings().returncode, 0)
         stored = masters.ask("secrets", "set", "token", "--file", masters.secrets_key)
         self.assertEqual(stored.returncode, 0, stored.stderr)
         goes_on()
 
         # From here on, a version with an earlier format can no longer read the state.
-        for member in (1, 3) if FORMAT[old] < FORMAT[PROGRAM] else ():
+        for member in (1, 3):
             masters.stop(member)
             masters.start(member, old)
             code = masters.processes[member].wait(timeout=60 * SLOWNESS)

@@ -12,8 +12,6 @@ MUTANTS = [
      " || event.framework != jobs_framework()", "", (), STATE),
     ("a task gets the spec of its sibling", APPLY,
      "    row.spec_patch = *std::move(patch);\n", "", (), STATE),
-    ("a leader proposes batches that older masters cannot read", BATCHER,
-     "format < registry::format_of_task_batches", "format == 0", (), LEADER),
     ("a command overtakes a batch of tasks", BATCHER,
      "  flush();  // The command must not overtake the batch.\n", "", (), LEADER),
     ("one refused launch fails its whole batch", BATCHER,

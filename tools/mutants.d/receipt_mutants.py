@@ -19,5 +19,5 @@ MUTANTS = [
     ("a receipt shows its row to everybody", "src/master/operator/requests/guard.cpp",
      "wish.wants_row && may_view_changed_row", "wish.wants_row || may_view_changed_row", (), LEADER),
     ("the leader ignores the format in a request's descriptor", "src/master/operator/requests/requests.cpp",
-     "format < descriptor.leader_format ||", "", (), ("operator/request_descriptors_test",)),
+     "call.state.format() < descriptor.format", "false", (), ("operator/request_descriptors_test",)),
 ]

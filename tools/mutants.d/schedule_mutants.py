@@ -27,9 +27,6 @@ ENGINE = [
 ]
 
 TESTED = [
-    ("a skipped time makes a schedule foreign to older masters", "src/master/controllers/schedules/lateness.cpp",
-     "  if (state_.format() < registry::format_of_schedule_health) return;\n  record_.skipped =",
-     "  record_.skipped =", (), ("schedules/core_test",)),
     ("schedules sleep on when the clock is set back", "src/master/control/key_queue.cpp",
      "is_set_back ? WallTime::max() : at.wall", "is_set_back ? WallTime() : at.wall", (), ("schedules/core_test",)),
 ]

@@ -63,8 +63,8 @@ ChronosApi::ChronosApi(const gateway::MasterParts& parts, const gateway::Admissi
                        Endpoint http, std::function<gateway::LeaderNews()> leader)
     : parts_(parts), admission_(admission), http_(std::move(http)), leader_(std::move(leader)) {}
 
-bool ChronosApi::is_ready(const HttpRequest& request) const {
-  return marathon::has_ready_leader(parts_, leader_(), request);
+bool ChronosApi::is_ready(const HttpRequest&) const {
+  return marathon::has_ready_leader(parts_, leader_());
 }
 
 void ChronosApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) {

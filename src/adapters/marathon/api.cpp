@@ -34,8 +34,7 @@ MarathonApi::MarathonApi(const gateway::MasterParts& parts, MarathonSettings set
     : parts_(parts), settings_(std::move(settings)), leader_(std::move(leader)), events_(parts) {}
 
 bool MarathonApi::is_ready(const HttpRequest& request) const {
-  return hosting::without_project(request.path) == "/ping" ||
-         has_ready_leader(parts_, leader_(), request);
+  return hosting::without_project(request.path) == "/ping" || has_ready_leader(parts_, leader_());
 }
 
 void MarathonApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) {

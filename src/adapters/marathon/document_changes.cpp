@@ -3,7 +3,6 @@
 #include <memory>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "master/driver.hpp"
 #include "master/replica/driver.hpp"
 #include "node/gateway/admission.hpp"
@@ -23,10 +22,6 @@ struct PendingChange {
 void attempt(const std::shared_ptr<PendingChange>& pending, master::Timestamp at,
              master::Effects& effects) {
   const DocumentChange& change = pending->change;
-  if (pending->state.format() < registry::format_of_documents) {
-    return pending->done(
-        Error{Errc::unsupported, "the cluster has just begun or is being updated; try again soon"});
-  }
   const DocumentRecord* known = pending->state.documents().get(change.document);
   const std::string before = known == nullptr ? "" : std::string(known->value.view());
   Result<std::string> text = change.edit(before);

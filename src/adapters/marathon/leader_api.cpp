@@ -5,7 +5,6 @@
 #include "adapters/hosting/project_access.hpp"
 #include "adapters/marathon/answer.hpp"
 #include "adapters/marathon/patience.hpp"
-#include "api/model/format.hpp"
 #include "master/driver.hpp"
 #include "master/replica/driver.hpp"
 #include "node/gateway/on_server.hpp"
@@ -97,10 +96,8 @@ bool is_reading(const gateway::HttpRequest& request) {
   return request.method == "GET" || request.method == "HEAD";
 }
 
-bool has_ready_leader(const gateway::MasterParts& parts, const gateway::LeaderNews& news,
-                      const gateway::HttpRequest& request) {
-  if (!parts.master.is_leading()) return news.leader.has_value();
-  return is_reading(request) || parts.registry.state().format() >= registry::format_of_documents;
+bool has_ready_leader(const gateway::MasterParts& parts, const gateway::LeaderNews& news) {
+  return parts.master.is_leading() || news.leader.has_value();
 }
 
 }  // namespace cluster::marathon

@@ -29,9 +29,7 @@ std::unique_ptr<gateway::HttpApi> make_leader_api(bool (*serves)(std::string_vie
                                                   MakeLeaderApi);
 
 bool is_reading(const gateway::HttpRequest&);
-// True if some master leads, and if this one does, its state can store documents, which only those
-// of a new cluster cannot.
-bool has_ready_leader(const gateway::MasterParts&, const gateway::LeaderNews&,
-                      const gateway::HttpRequest&);
+// True if some master leads.
+bool has_ready_leader(const gateway::MasterParts&, const gateway::LeaderNews&);
 
 }  // namespace cluster::marathon

@@ -36,7 +36,7 @@ void append_downloads(const FetchedFile& file, std::vector<Download>& to) {
   // An agent names a decompressed file after its URL.
   const bool is_unpacked = is_archive(name) || (name.ends_with(".gz") && !is_renamed);
   if (file.executable || !file.extract || !is_unpacked) return to.push_back(std::move(plain));
-  // The archive is an entry of its own, because earlier agents do not know `keep_archive`.
+  // Mesos keeps the archive beside its contents, unless it is cached.
   if (!file.cache) to.push_back(std::move(plain));
   to.push_back({.url = file.url, .extract = true, .cache = file.cache});
 }

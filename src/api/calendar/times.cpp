@@ -71,8 +71,7 @@ Result<Times> Times::parse(const ScheduleSettings& settings) {
           "time_zone: \"every\" counts in UTC; remove the time zone, or write a cron "
           "expression such as \"0 2 * * *\"");
     }
-    return Times(Interval{.length = seconds, .is_plain = !parse_iso_period(*length)},
-                 *std::move(zone));
+    return Times(Interval{.length = seconds}, *std::move(zone));
   }
   if (text == others_word || text.starts_with("after ")) {
     auto others = parse_others(text.substr(others_word.size()));
@@ -129,7 +128,6 @@ Result<Times::Repeats> Times::parse_repeats(std::string_view text, const TimeZon
   repeats.seconds = chrono::floor<chrono::seconds>(period->rest);
   if (repeats.seconds != period->rest)
     return wrong_times("a period has whole seconds, not " + std::string(length));
-  repeats.is_plain = time->is_plain && period->is_plain;
   return repeats;
 }
 
@@ -155,13 +153,6 @@ Result<Times::Others> Times::parse_others(std::string_view names) {
 std::vector<std::string> Times::followed() const {
   const auto* others = std::get_if<Others>(&rule_);
   return others == nullptr ? std::vector<std::string>() : others->names;
-}
-
-bool Times::is_plain() const {
-  if (const auto* cron = std::get_if<CronTimes>(&rule_)) return !cron->has_long_step;
-  if (const auto* interval = std::get_if<Interval>(&rule_)) return interval->is_plain;
-  const auto* repeats = std::get_if<Repeats>(&rule_);
-  return repeats == nullptr || repeats->is_plain;
 }
 
 std::optional<WallTime> Times::next(WallTime after) const {

@@ -35,13 +35,9 @@ class Times {
   // others follow none.
   std::vector<std::string> followed() const;
 
-  // False if masters cannot read these times before `registry::format_of_iso_schedules`.
-  bool is_plain() const;
-
  private:
   struct Interval {
     std::chrono::seconds length;
-    bool is_plain = true;
   };
   struct Repeats {
     CivilTime first;
@@ -50,7 +46,6 @@ class Times {
     std::chrono::seconds seconds{};
     std::int64_t count = 0;         // 0: without end.
     std::chrono::minutes offset{};  // That of `first` if the schedule has no time zone.
-    bool is_plain = true;
   };
   struct Others {
     std::vector<std::string> names;

@@ -85,7 +85,6 @@ class CronFieldReader {
   explicit CronFieldReader(const CronField& field) : field_(field) {}
 
   std::string problem;
-  bool has_long_step = false;
 
   // Reads "*", "5", "1-5", "*/15", "8-18/2" or a list of these. `read_special` gets each part
   // first, and returns true if it has understood it.
@@ -145,7 +144,6 @@ class CronFieldReader {
             "has the step " + quoted(text) +
             ", which exceeds its range; write 1 to 60, or a schedule such as \"every 90m\"");
       }
-      has_long_step = has_long_step || step == 60;
       part = part.substr(0, slash);
     }
     unsigned first = field_.least;
@@ -303,7 +301,6 @@ Result<CronTimes> parse_cron(std::string_view text) {
   times.has_minute_interval =
       times.minutes.count() > 1 && parts[0].find_first_of("*/-") != text.npos;
   for (const CronFieldReader* one : {&minute, &hour, &day, &month, &weekday}) {
-    times.has_long_step = times.has_long_step || one->has_long_step;
   }
   if (times.weekdays[7]) times.weekdays.set(0);
   const auto is_restricted = [](std::string_view field) {

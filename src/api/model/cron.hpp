@@ -29,7 +29,6 @@ struct CronTimes {
   // cron(8).
   bool is_either_day = false;
   bool has_minute_interval = false;  // The minutes are a range or have a step: "*", "*/5", "0-30".
-  bool has_long_step = false;        // A step is over 59, which masters reject before format 10.
 
   friend bool operator==(const CronTimes&, const CronTimes&) = default;
 };

@@ -15,8 +15,8 @@ inline constexpr std::string_view failure_hook_stage = "on-failure";
 // permission that this stage lacks. The job must have a stage.
 StageSpec failure_hook_of(const JobSpec&, std::string shell);
 
-// Gives these settings to a hook that has only an image and a role, as earlier clients make it and
-// as their schedules store it. Returns other jobs as they are.
+// Gives these settings to a hook that has only an image and a role, as old schedules store it.
+// Returns other jobs as they are.
 JobSpec with_inherited_hook(JobSpec);
 
 }  // namespace cluster

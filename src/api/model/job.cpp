@@ -18,6 +18,7 @@
 #include "base/task/task_template.hpp"
 #include "base/text/iso_time.hpp"
 #include "cluster/project_names.hpp"
+#include "formats/state_rules.hpp"
 
 namespace cluster {
 namespace {
@@ -83,8 +84,9 @@ std::string problem_of_stage(const StageSpec& stage, std::size_t index, std::uin
   auto id = rules::problem_of_id("the name of stage " + std::to_string(index + 1), stage.name);
   if (!id.empty()) return id;
   std::string what = "stage \"" + stage.name + "\"";
-  const std::uint32_t most =
-      format >= 9 && is_array(stage) ? rules::array_tasks_max : rules::instances_max;
+  const std::uint32_t most = format >= registry::format_of_conditions && is_array(stage)
+                                 ? rules::array_tasks_max
+                                 : rules::instances_max;
   if (stage.instances < 1 || stage.instances > most) {
     return what + " has " + std::to_string(stage.instances) + " instances; 1 to " +
            std::to_string(most) + " are right";
@@ -326,33 +328,6 @@ bool is_discoverable(const JobSpec& job) {
   return !network.aliases.empty() || !network.publish.empty();
 }
 
-std::uint32_t format_for(const JobSpec& job) {
-  if (job.settings.abandon_after != Duration::zero()) return 12;
-  for (const StageSpec& stage : job.stages) {
-    if (stage.settings.ends_with_rank_0) return 11;
-  }
-  for (const std::string& other : job.settings.after_jobs) {
-    if (!project_of_name(other).empty()) return 10;
-  }
-  if (const auto time = parse_iso_time(job.settings.deadline)) {
-    const bool is_utc = !time->offset || job.settings.deadline.ends_with('Z');
-    if (!time->is_plain || !time->has_time || !is_utc) return 10;
-  }
-  for (const StageSpec& stage : job.stages) {
-    if (stage.settings.when == StageCondition::none_failed || !stage.settings.uploads.empty() ||
-        stage.settings.at_most_once || !stage.settings.colocate.empty())
-      return 10;
-  }
-  if (job.settings != JobSettings{} || job.stages.size() > stages_max_before_9) return 9;
-  std::uint32_t format = 4;
-  for (const StageSpec& stage : job.stages) {
-    if (is_default(stage.settings)) continue;
-    if (!only_for_batches(stage.settings).empty()) return 9;
-    format = 8;
-  }
-  return format;
-}
-
 void clear_admission_fields(JobSpec& job) {
   job.host_network_stages.clear();
   for (StageSpec& stage : job.stages) {
@@ -422,7 +397,8 @@ std::string problem_of(const JobSpec& job) {
 }
 
 std::string problem_of_applied(const JobSpec& job, std::uint32_t format) {
-  const auto id_rule = format >= 10 ? rules::problem_of_scoped_id : rules::problem_of_id;
+  const auto id_rule =
+      format >= registry::format_of_projects ? rules::problem_of_scoped_id : rules::problem_of_id;
   if (auto problem = id_rule("the job's id", job.id.value()); !problem.empty()) {
     return problem;
   }
@@ -430,7 +406,8 @@ std::string problem_of_applied(const JobSpec& job, std::uint32_t format) {
     return problem;
   }
   if (job.stages.empty()) return "the job has no stage; give it at least one";
-  const std::size_t most = format >= 9 ? stages_max : stages_max_before_9;
+  const std::size_t most =
+      format >= registry::format_of_conditions ? stages_max : stages_max_before_9;
   if (job.stages.size() > most) {
     return "the job has " + std::to_string(job.stages.size()) + " stages; the most is " +
            std::to_string(most);
@@ -458,7 +435,8 @@ std::string problem_of_applied(const JobSpec& job, std::uint32_t format) {
     }
     if (!repeats_settings(job, i)) settings_size = rules::size_of(job.stages[i].settings);
     size += encoded_size(job.stages[i], settings_size);
-    (format >= 9 && is_array(job.stages[i]) ? in_arrays : tasks) += job.stages[i].instances;
+    (format >= registry::format_of_conditions && is_array(job.stages[i]) ? in_arrays : tasks) +=
+        job.stages[i].instances;
   }
   if (in_arrays > rules::array_tasks_max) {
     return "the job's arrays have " + std::to_string(in_arrays) + " tasks in all; the most is " +
@@ -468,7 +446,8 @@ std::string problem_of_applied(const JobSpec& job, std::uint32_t format) {
     return "the job has " + std::to_string(tasks) + " tasks in all; the most is " +
            std::to_string(job_tasks_max);
   }
-  const std::size_t size_max = format >= 9 ? rules::job_size_max : rules::spec_size_max;
+  const std::size_t size_max =
+      format >= registry::format_of_conditions ? rules::job_size_max : rules::spec_size_max;
   if (auto problem = rules::problem_of_size("the job's spec", size, size_max); !problem.empty()) {
     return problem;
   }

@@ -29,8 +29,6 @@ std::string problem_of(const JobSpec&);
 // they may change only together with its format (src/api/model/format.hpp). `problem_of` may
 // refuse more.
 std::string problem_of_applied(const JobSpec&, std::uint32_t format);
-// Returns the format of the state that a job needs, because earlier ones would ignore part of it.
-std::uint32_t format_for(const JobSpec&);
 
 // Clears what the leader fills in when it admits a job.
 void clear_admission_fields(JobSpec&);

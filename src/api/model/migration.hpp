@@ -19,9 +19,6 @@ namespace cluster {
 
 inline constexpr const char* migration_documents = "migration/";  // The project's name follows.
 
-// From this format on, a record may have `has_stopped`, `old_copies`, and volumes without a target.
-inline constexpr std::uint32_t format_of_migration_details = 11;
-
 enum class ProjectGate : std::uint8_t {
   open,
   draining,  // No scheduled run begins, and operators' changes are rejected.

@@ -16,9 +16,6 @@
 
 namespace cluster {
 
-inline constexpr std::uint32_t format_of_pools = 10;
-inline constexpr std::uint32_t format_of_pool_files = 11;  // Adds `files` and `keep_host_paths`.
-
 // A pool gives these attributes to its agents.
 inline constexpr const char* pool_attribute = "pool";
 inline constexpr const char* pool_type_attribute = "pool_type";

@@ -65,7 +65,7 @@ std::vector<VolumeMount> mounts_of(const TaskSettings& settings, const std::stri
     if (mount.kind == VolumeKind::persistent && names.contains(mount.source))
       mount.source = names.at(mount.source);
     mount.per_instance = false;
-    mount.backup = {};  // Only masters use it, and earlier agents would refuse it.
+    mount.backup = {};  // Only masters use it.
   }
   return mounts;
 }

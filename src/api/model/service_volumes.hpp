@@ -34,7 +34,7 @@ struct VolumeHome {
   std::uint32_t instance = 0;  // The number of the instance that uses the volume.
   std::string volume{};        // Its name on the agent: "db.0.data".
   std::string agent{};         // The agent's id. Empty: the agent was given up.
-  // The other fields need `format_of_volume_identities`.
+  // A record from before format 10 lacks the other fields.
   std::string id{};  // Empty: the agent has not reported it yet.
   std::uint64_t generation = 0;
   VolumeOrigin origin = VolumeOrigin::current;  // `current` once the agent has the generation.

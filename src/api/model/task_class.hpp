@@ -7,7 +7,7 @@
 namespace cluster {
 
 // The job scheduler sets this label to "batch" or "best-effort". Frameworks may set it too, because
-// it can only lower a task's class. Earlier agents ignore it.
+// it can only lower a task's class.
 inline constexpr const char* task_class_label = "cluster.class";
 
 // Never returns `standard`. Only the tasks of an agent's host program have the class as a setting.

@@ -14,8 +14,6 @@
 
 namespace cluster {
 
-inline constexpr std::uint32_t format_of_team_records = 12;
-
 struct TeamRecord {
   std::string name{};
   std::string id{};  // It is the id of its first project.

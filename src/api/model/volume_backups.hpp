@@ -18,10 +18,6 @@
 
 namespace cluster {
 
-inline constexpr std::uint32_t format_of_volume_backups = 11;
-inline constexpr std::uint32_t format_of_backup_states = 12;
-inline constexpr std::uint32_t format_of_staged_restores = 12;
-
 struct StoredVolumeBackup {
   std::uint64_t number = 0;  // Later backups have higher ones.
   WallTime taken_at{};
@@ -32,7 +28,6 @@ struct StoredVolumeBackup {
   std::uint64_t bytes = 0;   // 0: the volume had no files.
   std::uint64_t sent_bytes = 0;
   std::vector<std::string> with{};  // The keys of the other volumes in the same snapshot.
-  // The following fields need `format_of_backup_states`.
   VolumeBackupState state = VolumeBackupState::unverified;  // As its holder has last reported it.
   std::string checksum{};
   std::uint64_t generation = 0;   // The generation of the volume at that time. 0: it is not known.
@@ -55,7 +50,7 @@ struct VolumeFork {
   friend bool operator==(const VolumeFork&, const VolumeFork&) = default;
 };
 
-// The part of a history that needs `format_of_backup_states`.
+// What the leader has noted about a history, beside its backups.
 struct VolumeBackupNotes {
   VolumeBackupObstacle obstacle = VolumeBackupObstacle::none;  // The kind of its `problem`.
   std::string full_agent{};
@@ -94,7 +89,6 @@ struct RecoveredVolume {
   std::string volume{};
   VolumeIdentity identity{};  // The restored copy gets this.
   StoredVolumeBackup backup{};
-  // The other fields need `format_of_staged_restores`.
   std::string origin{};  // Not empty: the files are those of the volume with this name and id.
   std::string origin_id{};
   bool is_snapshot = false;  // `backup.holder` has that volume itself, and takes a snapshot of it.
@@ -133,7 +127,7 @@ struct VolumeRecovery {
   bool has_arrived = false;  // The target has the files, so the records are switched.
   WallTime ended_at{};
   std::string problem{};  // Why it has failed, or waits.
-  // The other fields need `format_of_staged_restores`. Without them, `step` stays `planned`, and
+  // A restore from before format 12 lacks the other fields. Then `step` stays `planned`, and
   // the target switches as soon as it has the files.
   RestoreStep step = RestoreStep::planned;
   std::uint64_t number = 0;  // Names the staged files.

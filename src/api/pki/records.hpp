@@ -15,7 +15,6 @@
 
 namespace cluster::pki {
 
-inline constexpr std::uint32_t state_format_min = 10;
 inline constexpr Duration default_lifetime = std::chrono::days(90);
 inline constexpr Duration default_grace = std::chrono::days(30);
 inline constexpr std::size_t hosts_max = 32;  // In one request.

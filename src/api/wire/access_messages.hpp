@@ -51,7 +51,7 @@ struct CheckAccess {
   friend bool operator==(const CheckAccess&, const CheckAccess&) = default;
 };
 
-// Masters know this once the state has format 11. The response is HostPrivilegeRows.
+// The response is HostPrivilegeRows.
 struct GetHostPrivileges {
   friend bool operator==(const GetHostPrivileges&, const GetHostPrivileges&) = default;
 };
@@ -137,7 +137,7 @@ struct AuditRows {
 
 // Ingresses share ACME accounts and certificates as secrets whose names begin with this.
 inline constexpr const char* acme_secrets = "cluster-acme/";
-// Reads one of them; no other secret can be read. Needs format 10. The response is AcmeSecret.
+// Reads one of them; no other secret can be read. The response is AcmeSecret.
 struct GetAcmeSecret {
   std::string name{};  // Without the prefix.
   CLUSTER_FIELDS(name)
@@ -156,34 +156,27 @@ inline RequestDescriptor descriptor_of(const GetAccess&) {
 inline RequestDescriptor descriptor_of(const SetGrantRequest& request) {
   return {.effect = changes_despite_migration(),
           .permission = for_cluster(Right::permissions),
-          .leader_format = has_right_of_format_11(request.grant.rights) ? 11U : 8U,
           .row = {RowTable::grants, grant_id(request.grant)}};
 }
 
 inline RequestDescriptor descriptor_of(const RemoveGrantRequest& request) {
   return {.effect = changes_despite_migration(),
           .permission = for_cluster(Right::permissions),
-          .leader_format = 8,
           .row = {RowTable::grants, request.grant}};
 }
 
 inline RequestDescriptor descriptor_of(const MakeTokenRequest&) {
   return {.effect = changes_despite_migration(),
           .permission = for_cluster(Right::permissions),
-          .leader_format = 8,
           .yields_secret = true};
 }
 
 inline RequestDescriptor descriptor_of(const RemoveTokenRequest&) {
-  return {.effect = changes_despite_migration(),
-          .permission = for_cluster(Right::permissions),
-          .leader_format = 8};
+  return {.effect = changes_despite_migration(), .permission = for_cluster(Right::permissions)};
 }
 
 inline RequestDescriptor descriptor_of(const CheckAccess& request) {
-  return {.effect = only_reads(),
-          .permission = for_everybody(),
-          .format = request.right == Right::host || request.right == Right::ingress ? 11U : 0U};
+  return {.effect = only_reads(), .permission = for_everybody()};
 }
 
 inline RequestDescriptor descriptor_of(const SetSecretRequest& request) {
@@ -191,7 +184,6 @@ inline RequestDescriptor descriptor_of(const SetSecretRequest& request) {
       {.http = "POST secrets/{name}", .call = "set_secret", .summary = "Store a secret"}};
   return {.effect = changes_object(request.name, ProjectEffect::addition),
           .permission = for_object(Right::secrets),
-          .leader_format = 8,
           .row = {RowTable::secrets, request.name},
           .has_secret = true,
           .routes = {"Secrets", routes}};
@@ -206,7 +198,6 @@ inline RequestDescriptor descriptor_of(const ResealSecretRequest& request) {
                                             .summary = "Encrypt all secrets with the newest key"}};
   return {.effect = changes_despite_migration(),
           .permission = for_object(Right::secrets),
-          .leader_format = 8,
           .row = {RowTable::secrets, request.name},
           .routes = {"Secrets", routes}};
 }
@@ -217,7 +208,6 @@ inline RequestDescriptor descriptor_of(const RemoveSecretRequest& request) {
                                             .summary = "Remove a secret"}};
   return {.effect = changes_object(request.name, ProjectEffect::removal),
           .permission = for_object(Right::secrets),
-          .leader_format = 8,
           .row = {RowTable::secrets, request.name},
           .routes = {"Secrets", routes}};
 }
@@ -238,7 +228,6 @@ inline RequestDescriptor descriptor_of(const GetAudit&) {
 inline RequestDescriptor descriptor_of(const GetAcmeSecret&) {
   return {.effect = only_reads(),
           .permission = for_object(Right::secrets, Right::ingress),
-          .leader_format = 8,
           .no_route = "only ingresses send it"};
 }
 
@@ -248,7 +237,6 @@ inline RequestDescriptor descriptor_of(const GetHostPrivileges&) {
                                             .summary = "List what relies on host privileges"}};
   return {.effect = only_reads(),
           .permission = for_some(Right::view, "list host privileges"),
-          .format = 11,
           .routes = {"Permissions", routes}};
 }
 
@@ -258,7 +246,6 @@ inline RequestDescriptor descriptor_of(const GetLapsedWorkloads&) {
                                             .summary = "List workloads whose identity has lapsed"}};
   return {.effect = only_reads(),
           .permission = for_some(Right::view, "list lapsed workloads"),
-          .format = 12,
           .routes = {"Permissions", routes}};
 }
 

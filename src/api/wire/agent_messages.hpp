@@ -79,7 +79,7 @@ struct RegisterAgentRequest {
   AgentNetwork network{};
   Duration fence_after{};  // Set only if all tasks that write to volumes obey its lease.
   WallTime clock{};  // The agent's wall clock when it sent this. None: this version does not say.
-  bool accepts_home = false;  // It knows the messages of home_messages.hpp.
+  bool accepts_home = false;  // False only before release 1.1.0. Leaders refuse such an agent.
   // This connection was open during the agent's previous session, which this one continues.
   bool is_moving = false;
   friend bool operator==(const RegisterAgentRequest&, const RegisterAgentRequest&) = default;

@@ -26,7 +26,8 @@ inline constexpr const char* problem_partition = "partition";  // It is silent, 
 inline constexpr const char* problem_returning = "returning";  // It waits for others to return.
 inline constexpr const char* problem_duplicate = "duplicate";  // A copy of it is being rejected.
 inline constexpr const char* problem_maintenance = "maintenance";  // Its machine is down.
-inline constexpr const char* problem_refused = "refused";  // It is gone, but tries to register.
+inline constexpr const char* problem_refused = "refused";    // It is gone, but tries to register.
+inline constexpr const char* problem_outdated = "outdated";  // It is refused for its release.
 
 using cluster::AgentProblem;
 

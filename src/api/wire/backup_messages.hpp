@@ -1,5 +1,5 @@
 // Requests of operators' tools about backups of the masters and of volumes, on the admin lane
-// (admin_body.hpp). Masters know them once the state has format 10.
+// (admin_body.hpp).
 #pragma once
 
 #include <string>
@@ -55,7 +55,6 @@ inline RequestDescriptor descriptor_of(const GetBackupSchedule&) {
        .note = "It includes the result of the latest attempt."}};
   return {.effect = only_reads(),
           .permission = for_cluster(Right::view, "see the schedule of backups"),
-          .format = 10,
           .routes = {"Masters", routes}};
 }
 
@@ -68,7 +67,6 @@ inline RequestDescriptor descriptor_of(const SetBackupScheduleRequest&) {
        .options = "schedule time_zone keep credentials_secret"}};
   return {.effect = changes_despite_migration(),
           .permission = for_cluster(Right::members),
-          .format = 10,
           .routes = {"Masters", routes}};
 }
 
@@ -78,7 +76,6 @@ inline RequestDescriptor descriptor_of(const RemoveBackupScheduleRequest&) {
                                             .summary = "End the scheduled backups"}};
   return {.effect = changes_despite_migration(),
           .permission = for_cluster(Right::members, "remove the schedule of backups"),
-          .format = 10,
           .routes = {"Masters", routes}};
 }
 
@@ -90,7 +87,6 @@ inline RequestDescriptor descriptor_of(const GetVolumeBackups&) {
                                             .takes_project = true}};
   return {.effect = only_reads(),
           .permission = for_some(Right::view, "see backups of volumes"),
-          .format = 10,
           .routes = {"Volumes", routes}};
 }
 
@@ -102,7 +98,6 @@ inline RequestDescriptor descriptor_of(const RecordVolumeBackupsRequest&) {
        .note = "A dump needs `exec` for its service instead."}};
   return {.effect = changes_despite_migration(),
           .permission = for_object(Right::run, Right::agents),
-          .format = 10,
           .routes = {"Volumes", routes}};
 }
 

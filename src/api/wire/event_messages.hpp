@@ -46,7 +46,6 @@ inline RequestDescriptor descriptor_of(const GetEventHistory&) {
   return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view, "list events"),
-          .format = 10,
           .routes = {"Monitoring", routes}};
 }
 
@@ -58,7 +57,6 @@ inline RequestDescriptor descriptor_of(const GetVersionDiff&) {
   return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view, "see services"),
-          .format = 10,
           .routes = {"Services", routes}};
 }
 

@@ -91,7 +91,6 @@ inline RequestDescriptor descriptor_of(const GetAuthority&) {
       .effect = only_reads(), .permission = for_everybody(), .routes = {"Certificates", routes}};
 }
 
-// An earlier master would grant no scoped rights, and knows no `host` and `ingress`.
 inline RequestDescriptor descriptor_of(const AddJoinTokenRequest& request) {
   static constexpr MethodRoute routes[] = {
       {.http = "POST join-tokens",
@@ -101,8 +100,6 @@ inline RequestDescriptor descriptor_of(const AddJoinTokenRequest& request) {
        .options = "kind user rights lifetime uses addresses role project"}};
   return {.effect = changes_despite_migration(),
           .permission = for_object(),
-          .format = request.scoped_rights.empty() ? 0U : 11U,
-          .leader_format = has_right_of_format_11(request.rights) ? 11U : 0U,
           .routes = {"Certificates", routes}};
 }
 
@@ -146,7 +143,6 @@ inline RequestDescriptor descriptor_of(const ImportAuthorityRequest&) {
       {.http = "POST ca/import", .call = "import_authority", .summary = "Import a CA"}};
   return {.effect = changes_despite_migration(),
           .permission = for_cluster(Right::permissions, "import a CA"),
-          .format = 10,
           .has_secret = true,
           .routes = {"Certificates", routes}};
 }

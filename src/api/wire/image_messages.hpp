@@ -77,14 +77,12 @@ struct KeepImage {
 inline RequestDescriptor descriptor_of(const LocateImages&) {
   return {.effect = only_reads(),
           .permission = for_some(Right::run),
-          .format = 10,
           .no_route = "images are built on the caller's machine"};
 }
 
 inline RequestDescriptor descriptor_of(const HoldImage&) {
   return {.effect = changes_despite_migration(),
           .permission = for_object(Right::run),
-          .format = 10,
           .part_of = "call_method"};
 }
 

@@ -39,16 +39,12 @@ struct ReadTaskInput {
 
 inline RequestDescriptor descriptor_of(const PutUploadChunk&) {
   return {.effect = changes_despite_migration().unaudited("the job that uses it is"),
-          .permission = for_object(Right::run),
-          .format = 10};
+          .permission = for_object(Right::run)};
 }
 inline void normalize_for_receipt(PutUploadChunk& request) { request.role.clear(); }
 
 inline RequestDescriptor descriptor_of(const ReadTaskInput&) {
-  return {.effect = only_reads(),
-          .permission = for_object(),
-          .leader_format = 10,
-          .no_route = "only agents send it"};
+  return {.effect = only_reads(), .permission = for_object(), .no_route = "only agents send it"};
 }
 
 // These messages, and the union members of `AdminMessage` that encode them.

@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "api/model/format.hpp"
 #include "api/wire/admin_body.hpp"
 #include "cluster/fields.hpp"
 
@@ -71,7 +70,6 @@ inline RequestDescriptor descriptor_of(const GetJobFiles&) {
   return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view, "list the files of jobs"),
-          .format = registry::format_of_job_file_moves,
           .part_of = "drain_status"};
 }
 

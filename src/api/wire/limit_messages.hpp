@@ -3,7 +3,6 @@
 
 #include <string>
 
-#include "api/model/format.hpp"
 #include "api/wire/admin_body.hpp"
 #include "cluster/client/limits.hpp"
 #include "cluster/fields.hpp"
@@ -31,7 +30,6 @@ inline RequestDescriptor descriptor_of(const GetLimits&) {
   return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view, "list limits"),
-          .format = registry::format_of_shares,
           .routes = {"Projects", routes}};
 }
 
@@ -44,7 +42,6 @@ inline RequestDescriptor descriptor_of(const SetShares&) {
   return {.effect = changes_despite_migration(),
           .is_json = true,
           .permission = for_cluster(Right::permissions, "set shares"),
-          .format = registry::format_of_shares,
           .routes = {"Projects", routes}};
 }
 

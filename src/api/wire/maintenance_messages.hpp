@@ -7,7 +7,6 @@
 #include <string_view>
 #include <vector>
 
-#include "api/model/format.hpp"
 #include "api/model/maintenance.hpp"
 #include "api/wire/admin_body.hpp"
 #include "cluster/fields.hpp"
@@ -33,7 +32,6 @@ inline RequestDescriptor descriptor_of(const ChangeMaintenance&) {
   return {.effect = changes_despite_migration(),
           .is_json = true,
           .permission = for_cluster(Right::agents, "change the maintenance of machines"),
-          .leader_format = registry::format_of_drain_deadlines,  // It cancels drains.
           .no_route = "Mesos' operator API sends it"};
 }
 

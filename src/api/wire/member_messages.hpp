@@ -112,7 +112,7 @@ struct ApiListener {
   CLUSTER_FIELDS(name, port, url, problem, is_port_taken)
   friend bool operator==(const ApiListener&, const ApiListener&) = default;
 };
-// The response is Done. Masters know it once the state has format 10.
+// The response is Done.
 struct SetApiRequest {
   std::string name{};
   std::uint32_t port = 0;  // 0 disables the API.
@@ -326,7 +326,6 @@ inline RequestDescriptor descriptor_of(const SetApiRequest&) {
                                             .summary = "Stop serving an optional API"}};
   return {.effect = changes_despite_migration(),
           .permission = for_cluster(Right::members),
-          .format = 10,
           .routes = {"Masters", routes}};
 }
 

@@ -1,5 +1,5 @@
 // Requests with which a client migrates or exports a project (api/model/migration.hpp), on the
-// admin lane. They are encoded as JSON. Masters know them once the state has format 10.
+// admin lane. They are encoded as JSON.
 #pragma once
 
 #include <array>
@@ -124,7 +124,6 @@ inline RequestDescriptor descriptor_of(const GetMigrations&) {
   return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view, "list migrations"),
-          .format = 10,
           .routes = {"Projects", routes}};
 }
 
@@ -136,8 +135,6 @@ inline RequestDescriptor descriptor_of(const DescribeProject&) {
   return {.effect = only_reads(),
           .is_json = true,
           .permission = for_object(Right::run),
-          .format = 10,
-          .leader_format = 10,
           .routes = {"Projects", routes}};
 }
 
@@ -145,8 +142,6 @@ inline RequestDescriptor descriptor_of(const PlanMigration&) {
   return {.effect = only_reads(),
           .is_json = true,
           .permission = for_object(),
-          .format = 10,
-          .leader_format = 10,
           .no_route = "a migration needs the credentials of two clusters"};
 }
 
@@ -154,7 +149,6 @@ inline RequestDescriptor descriptor_of(const ChangeMigration&) {
   return {.effect = changes_despite_migration(),
           .is_json = true,
           .permission = for_object(),
-          .format = 10,
           .no_route = "a migration needs the credentials of two clusters"};
 }
 

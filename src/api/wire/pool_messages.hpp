@@ -1,5 +1,4 @@
-// Requests about node pools, on the admin lane (admin_body.hpp). They are encoded as JSON. Masters
-// know them once the state has format 10.
+// Requests about node pools, on the admin lane (admin_body.hpp). They are encoded as JSON.
 #pragma once
 
 #include <array>
@@ -55,7 +54,6 @@ inline RequestDescriptor descriptor_of(const GetPools&) {
   return {.effect = only_reads(),
           .is_json = true,
           .permission = for_cluster(Right::view, "list pools"),
-          .format = 10,
           .routes = {"Node pools", routes}};
 }
 
@@ -81,7 +79,6 @@ inline RequestDescriptor descriptor_of(const ChangePoolRequest& request) {
   return {.effect = changes_despite_migration(),
           .is_json = true,
           .permission = for_cluster(Right::agents),
-          .format = request.pool.keep_host_paths ? format_of_pools : format_of_pool_files,
           .row = {RowTable::documents, pool_document<PoolRecord>(request.pool.name)},
           .routes = {"Node pools", routes}};
 }

@@ -1,5 +1,5 @@
 // Requests of operators' tools about projects, on the admin lane (admin_body.hpp). They are encoded
-// as JSON. Masters know them once the state has format 10.
+// as JSON.
 #pragma once
 
 #include <array>
@@ -53,7 +53,6 @@ inline RequestDescriptor descriptor_of(const GetProjects&) {
   return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view, "list projects"),
-          .format = 10,
           .routes = {"Projects", routes}};
 }
 
@@ -80,10 +79,6 @@ inline RequestDescriptor descriptor_of(const ChangeProjectRequest& request) {
   return {.effect = changes_project(request.name, kind),
           .is_json = true,
           .permission = for_object(Right::run),
-          .format = request.change.default_resources.empty() &&
-                            request.change.backup == VolumeBackupPolicy()
-                        ? 10U
-                        : 11U,
           .row = {RowTable::documents, document_of_project(request.name)},
           .routes = {"Projects", routes}};
 }

@@ -38,7 +38,6 @@ struct RecoverVolumeRequest {
   std::string to{};
   bool allow_empty = false;
   bool force = false;
-  // The other fields need format 12.
   ExpectedSource source = ExpectedSource::any;
   WallTime not_before{};     // It fails if one of its backups is older.
   bool allow_older = false;  // Skips backups that are damaged, or whose holder is away.
@@ -112,14 +111,10 @@ inline RequestDescriptor descriptor_of(const GetVolumeProtection&) {
   return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view, "see backups of volumes"),
-          .format = 11,
           .routes = {"Volumes", routes}};
 }
 
 inline RequestDescriptor descriptor_of(const RecoverVolumeRequest& request) {
-  const RecoverVolumeRequest of_format_11{request.volume, request.id, request.agent,
-                                          request.at,     request.to, request.allow_empty,
-                                          request.force};
   static constexpr MethodRoute routes[] = {
       {.http = "POST volumes/{name}/recover",
        .call = "recover_volumes",
@@ -129,7 +124,6 @@ inline RequestDescriptor descriptor_of(const RecoverVolumeRequest& request) {
   return {.effect = changes_despite_migration(),
           .is_json = true,
           .permission = for_object(Right::run, Right::agents),
-          .format = request == of_format_11 ? 11u : 12u,
           .routes = {"Volumes", routes}};
 }
 
@@ -137,7 +131,6 @@ inline RequestDescriptor descriptor_of(const PlanVolumeRecovery&) {
   return {.effect = only_reads(),
           .is_json = true,
           .permission = for_object(Right::run, Right::agents),
-          .format = 12,
           .part_of = "recover_volumes"};
 }
 
@@ -150,7 +143,6 @@ inline RequestDescriptor descriptor_of(const GetVolumeRestores&) {
   return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view, "see the restores of volumes"),
-          .format = 12,
           .routes = {"Volumes", routes}};
 }
 
@@ -162,7 +154,6 @@ inline RequestDescriptor descriptor_of(const CancelVolumeRestore&) {
   return {.effect = changes_despite_migration(),
           .is_json = true,
           .permission = for_object(Right::run, Right::agents),
-          .format = 12,
           .routes = {"Volumes", routes}};
 }
 
@@ -170,7 +161,6 @@ inline RequestDescriptor descriptor_of(const RemoveLostAgent&) {
   return {.effect = changes_despite_migration(),
           .is_json = true,
           .permission = for_cluster(Right::agents, "declare a lost agent gone"),
-          .format = 12,
           .part_of = "replace_machine"};
 }
 
@@ -178,7 +168,6 @@ inline RequestDescriptor descriptor_of(const GetVolumeRecovery&) {
   return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view, "see the recovery of a volume"),
-          .format = 11,
           .part_of = "recover_volumes"};
 }
 
@@ -190,7 +179,6 @@ inline RequestDescriptor descriptor_of(const RemoveRecoveryPointsRequest&) {
   return {.effect = changes_despite_migration(),
           .is_json = true,
           .permission = for_object(Right::run, Right::agents),
-          .format = 11,
           .routes = {"Volumes", routes}};
 }
 

@@ -60,7 +60,6 @@ inline RequestDescriptor descriptor_of(const GetReceipt&) {
 inline RequestDescriptor descriptor_of(const KeepNote&) {
   return {.effect = changes_despite_migration().unaudited("it only completes a receipt"),
           .permission = for_object(),
-          .leader_format = 11,
           .part_of = "remove_volume"};
 }
 

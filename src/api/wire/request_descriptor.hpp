@@ -121,10 +121,8 @@ struct RequestDescriptor {
 
   // Masters that do not read this format of the state (model/format.hpp) would misunderstand the
   // request. Until the state has it, clients hold the request back, and the leader rejects a
-  // change. It is 0 or at least 10, because earlier masters do not report their format.
+  // change. It is 0 unless it is above `format_oldest_served`.
   std::uint32_t format = 0;
-  // Only the leader checks this one, also for a query.
-  std::uint32_t leader_format = 0;
 
   // A change can expect the revision of this row, and its receipt can have a copy of it.
   GuardedRow row{};

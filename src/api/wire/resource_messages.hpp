@@ -220,9 +220,6 @@ inline RequestDescriptor descriptor_of(const ChangeAgentRequest& request) {
        .summary = "Remove a maintenance window"}};
   return {.effect = changes_despite_migration(),
           .permission = for_cluster(Right::agents),
-          .format = request.drain_seconds != 0                             ? 11U
-                    : std::holds_alternative<AgentLabelChange>(request.to) ? 10U
-                                                                           : 0U,
           .row = {RowTable::agents, request.agent.value()},
           .routes = {"Agents", routes}};
 }
@@ -242,13 +239,8 @@ inline RequestDescriptor descriptor_of(const SetQuotaRequest& request) {
   static constexpr MethodRoute routes[] = {{.http = "POST roles/{role}/remove-quota",
                                             .call = "remove_quota",
                                             .summary = "Remove the quota of a role"}};
-  const bool limits_importance =
-      (request.sets_class && request.importance.task_class != TaskClass::standard) ||
-      (request.sets_priority && request.importance.has_priority);
   return {.effect = changes_despite_migration(),
           .permission = for_object(Right::agents),
-          .format = request.keeps_others ? 12U : 0U,
-          .leader_format = limits_importance ? 9U : 0U,
           .row = {RowTable::roles, request.role},
           .routes = {"Roles and frameworks", routes}};
 }
@@ -279,7 +271,6 @@ inline RequestDescriptor descriptor_of(const ChangeReservationRequest& request) 
                                             .required = "holders resources"}};
   return {.effect = changes_despite_migration(),
           .permission = for_object(Right::agents),
-          .leader_format = 9,
           .row = {RowTable::agents, request.agent.value()},
           .routes = {"Agents", routes}};
 }
@@ -304,7 +295,6 @@ inline RequestDescriptor descriptor_of(const ChangeBookingRequest&) {
   return {.effect = changes_despite_migration(),
           .is_json = true,
           .permission = for_object(Right::agents),
-          .leader_format = 8,
           .routes = {"Roles and frameworks", routes}};
 }
 inline void normalize_for_receipt(ChangeBookingRequest& request) {

@@ -68,7 +68,6 @@ inline RequestDescriptor descriptor_of(const ChangeScheduleRequest& request) {
   return {.effect = changes_object(request.name, kind),
           .is_json = true,
           .permission = for_object(Right::run),
-          .leader_format = 8,
           .row = {RowTable::documents, document_of_schedule(request.name)}};
 }
 

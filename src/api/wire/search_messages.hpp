@@ -86,7 +86,6 @@ inline void add_to_summary(SummaryAnswer& summary, const AgentRow& row) {
 inline RequestDescriptor descriptor_of(const SearchTasks&) {
   return {.effect = only_reads(),
           .permission = for_some(Right::view, "list tasks"),
-          .format = 12,
           .part_of = "call_method"};
 }
 
@@ -95,7 +94,6 @@ inline RequestDescriptor descriptor_of(const ResolveTask&) { return descriptor_o
 inline RequestDescriptor descriptor_of(const GetSummary&) {
   return {.effect = only_reads(),
           .permission = for_some(Right::view, "list agents"),
-          .format = 12,
           .part_of = "call_method"};
 }
 

@@ -168,7 +168,7 @@ struct GetInstances {
   bool urgent = false;  // The response does not wait for a change.
   // With `routes`: the leader only notes this, and responds with an empty list.
   std::optional<IngressReport> ingress{};
-  // Since format 12: divides the list of all services by the hashes of their names, and asks for
+  // Divides the list of all services by the hashes of their names, and asks for
   // one part. 0 parts: the whole list.
   std::uint32_t part = 0;
   std::uint32_t parts = 0;
@@ -329,19 +329,12 @@ inline RequestDescriptor descriptor_of(const DeployRequest& request) {
   const ServiceSettings& settings = request.settings;
   const std::string& name = request.job.name;
   const bool is_service = request.schedule.times.empty();
-  const bool is_new = !project_of(request.job).empty() || !settings.more_routes.empty() ||
-                      settings.every_agent ||
-                      (settings.expose && !is_basic_route(*settings.expose));
-  const std::uint32_t stored = is_service ? 8U : std::max(8U, format_for(request.job));
-  return {
-      .effect = changes_object(request.job.name, ProjectEffect::addition),
-      .permission = for_object(Right::run),
-      .format = std::max({is_new ? 10U : 0U, settings.deployment.accept_unhealthy ? 12U : 0U,
-                          settings.deployment.in_place ? 13U : 0U}),
-      .leader_format = std::max(settings.parallel_start || !settings.pin_images ? 10U : 0U, stored),
-      .row = {RowTable::documents,
-              is_service ? document_of_service(name) : document_of_schedule(name)},
-      .work_max = image_lookup_max};
+  return {.effect = changes_object(request.job.name, ProjectEffect::addition),
+          .permission = for_object(Right::run),
+          .format = settings.deployment.in_place ? 13U : 0U,
+          .row = {RowTable::documents,
+                  is_service ? document_of_service(name) : document_of_schedule(name)},
+          .work_max = image_lookup_max};
 }
 inline void normalize_for_receipt(DeployRequest& request) {
   clear_admission_fields(request.job);
@@ -375,7 +368,6 @@ inline RequestDescriptor descriptor_of(const ChangeServiceRequest& request) {
   return {.effect = changes_object(request.name, kind),
           .is_json = true,
           .permission = for_object(Right::run),
-          .leader_format = request.action == ServiceAction::use_volume ? 10U : 8U,
           .row = {RowTable::documents, document_of_service(request.name)},
           .fallback_row = {RowTable::jobs, request.name},
           .routes = {"Volumes", routes}};

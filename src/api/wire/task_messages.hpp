@@ -212,7 +212,6 @@ inline RequestDescriptor descriptor_of(const SearchJobs&) {
   return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view, "list jobs"),
-          .format = 12,
           .part_of = "call_method"};
 }
 
@@ -233,8 +232,6 @@ inline RequestDescriptor descriptor_of(const SubmitJobRequest& request) {
       !request.job.stages.empty() && request.job.stages.front().settings.image_volumes;
   return {.effect = changes_object(request.job.id.value(), ProjectEffect::addition),
           .permission = for_object(Right::run),
-          .format = project_of(request.job).empty() ? 0U : 10U,
-          .leader_format = format_for(request.job),
           .row = {RowTable::jobs, request.job.id.value()},
           .work_max = std::chrono::seconds(needs_lookup ? 6 : 0)};
 }
@@ -256,7 +253,6 @@ inline RequestDescriptor descriptor_of(const AbortJobRequest& request) {
                                             .call = "abort_job",
                                             .summary = "Stop a job without its clean-up"}};
   RequestDescriptor descriptor = descriptor_of(StopJobRequest{request.job});
-  descriptor.format = 12;
   descriptor.routes = {"Jobs", routes};
   return descriptor;
 }
@@ -278,14 +274,12 @@ inline RequestDescriptor descriptor_of(const GetChanges& request) {
 inline RequestDescriptor descriptor_of(const RetryJobRequest& request) {
   return {.effect = changes_object(request.job.value(), ProjectEffect::update),
           .permission = for_object(Right::run),
-          .leader_format = 9,
           .row = {RowTable::jobs, request.job.value()}};
 }
 
 inline RequestDescriptor descriptor_of(const RerunJobRequest& request) {
   return {.effect = changes_object(request.job.value(), ProjectEffect::update),
           .permission = for_object(Right::run),
-          .format = 12,
           .row = {RowTable::jobs, request.job.value()},
           .part_of = "retry_job"};
 }
@@ -308,7 +302,6 @@ inline RequestDescriptor descriptor_of(const PaceJobRequest& request) {
        .options = "stage"}};
   return {.effect = changes_despite_migration(),
           .permission = for_object(Right::run),
-          .format = 12,
           .row = {RowTable::jobs, request.change.job.value()},
           .routes = {"Jobs", routes}};
 }

@@ -1,5 +1,5 @@
 // Requests of operators' tools about teams, on the admin lane (admin_body.hpp). They are encoded as
-// JSON. Masters know them once the state has format 12.
+// JSON.
 #pragma once
 
 #include <array>
@@ -89,7 +89,6 @@ inline RequestDescriptor descriptor_of(const GetTeams&) {
   return {.effect = only_reads(),
           .is_json = true,
           .permission = for_some(Right::view, "list teams"),
-          .format = 12,
           .routes = {"Projects", routes}};
 }
 
@@ -103,7 +102,6 @@ inline RequestDescriptor descriptor_of(const ChangeTeamRequest&) {
   return {.effect = changes_despite_migration(),
           .is_json = true,
           .permission = for_cluster(Right::permissions),
-          .format = 12,
           .routes = {"Projects", routes}};
 }
 

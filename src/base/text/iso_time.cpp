@@ -19,19 +19,17 @@ class IsoReader {
     constexpr std::string_view spaces = " \t\r\n";
     rest_.remove_prefix(std::min(rest_.find_first_not_of(spaces), rest_.size()));
     rest_ = rest_.substr(0, rest_.find_last_not_of(spaces) + 1);
-    is_plain_ = rest_ == text;
   }
   IsoReader(const IsoReader&) = delete;
   IsoReader& operator=(const IsoReader&) = delete;
 
   std::optional<IsoTime> read_time() {
     IsoTime time{.local = read_date()};
-    time.has_time = take("T") || take_unusual(" ");
+    time.has_time = take("T") || take(" ");
     if (time.has_time) {
       time.local += chrono::floor<chrono::milliseconds>(read_clock());
       time.offset = read_offset();
     }
-    time.is_plain = is_plain_;
     return is_valid_ && rest_.empty() ? std::optional(time) : std::nullopt;
   }
 
@@ -50,7 +48,6 @@ class IsoReader {
         period.rest += count * clock_units[i];
       }
     }
-    period.is_plain = is_plain_;
     return is_valid_ && rest_.empty() ? std::optional(period) : std::nullopt;
   }
 
@@ -62,11 +59,6 @@ class IsoReader {
   bool take(std::string_view wanted) {
     if (!rest_.starts_with(wanted)) return false;
     rest_.remove_prefix(wanted.size());
-    return true;
-  }
-  bool take_unusual(std::string_view wanted) {
-    if (!take(wanted)) return false;
-    is_plain_ = false;
     return true;
   }
   std::size_t count_digits() const {
@@ -84,10 +76,9 @@ class IsoReader {
   }
 
   std::optional<Duration> read_fraction(chrono::seconds unit) {
-    if (!take(".") && !take_unusual(",")) return std::nullopt;
+    if (!take(".") && !take(",")) return std::nullopt;
     const std::size_t digits = count_digits();
     expect(digits > 0);
-    if (digits > 9) is_plain_ = false;
     chrono::nanoseconds sum{};
     chrono::nanoseconds weight = unit;
     for (const char digit : rest_.substr(0, digits)) {
@@ -101,15 +92,13 @@ class IsoReader {
   chrono::local_days read_date() {
     const chrono::year year(read_number(4, 0, 9999));
     const bool is_extended = take("-");
-    if (!is_extended) is_plain_ = false;
-    if (take_unusual("W")) {  // A week belongs to the year of its Thursday.
+    if (take("W")) {  // A week belongs to the year of its Thursday.
       const auto thursday = chrono::local_days(year / 1 / chrono::Thursday[1]) +
                             chrono::weeks(read_number(2, 1, 53) - 1);
       expect(chrono::year_month_day(thursday).year() == year && take("-") == is_extended);
       return thursday + chrono::days(read_number(1, 1, 7) - 4);
     }
     if (count_digits() == 3) {
-      is_plain_ = false;
       return chrono::local_days(year / 1 / 1) +
              chrono::days(read_number(3, 1, year.is_leap() ? 366 : 365) - 1);
     }
@@ -135,22 +124,17 @@ class IsoReader {
     Duration clock = fraction.value_or(Duration());
     for (std::size_t i = 0; i <= last; ++i) clock += parts[i] * clock_units[i];
     expect(parts[0] < 24 || clock == chrono::hours(24));
-    if (is_short || !is_extended || parts[0] == 24 || parts[2] == 60 || (fraction && last < 2)) {
-      is_plain_ = false;
-    }
     return clock;
   }
 
   std::optional<chrono::minutes> read_offset() {
-    take_unusual(" ");
-    if (take("Z") || take_unusual("UTC") || take_unusual("GMT")) return chrono::minutes(0);
-    const bool is_west = take("-") || take_unusual("\u2212");
+    take(" ");
+    if (take("Z") || take("UTC") || take("GMT")) return chrono::minutes(0);
+    const bool is_west = take("-") || take("\u2212");
     if (!is_west && !take("+")) return std::nullopt;
     chrono::minutes size = chrono::hours(read_number(2, 0, 23));
     if (take(":") || count_digits() > 0) {
       size += chrono::minutes(read_number(2, 0, 59));
-    } else {
-      is_plain_ = false;
     }
     return is_west ? -size : size;
   }
@@ -162,7 +146,6 @@ class IsoReader {
     const auto count = read_number<std::int64_t>(count_digits(), 0, chrono::years(2000) / unit);
     const auto fraction = rest == nullptr ? std::nullopt : read_fraction(unit);
     if (fraction) *rest += *fraction;
-    if (fraction || count > 100'000) is_plain_ = false;
     expect(take(letter));
     return count;
   }
@@ -170,7 +153,6 @@ class IsoReader {
   const std::string text_;
   std::string_view rest_;
   bool is_valid_ = true;
-  bool is_plain_ = true;
 };
 
 }  // namespace

@@ -15,8 +15,6 @@ struct IsoTime {
   std::chrono::local_time<std::chrono::milliseconds> local{};  // As it is written.
   std::optional<std::chrono::minutes> offset{};                // From UTC; none: the text has none.
   bool has_time = false;                                       // False: the text is only a date.
-  // True for YYYY-MM-DD[Thh:mm[:ss[.f]][Z|+hh:mm]], which masters read before state format 10.
-  bool is_plain = true;
 
   // A time without an offset is taken as UTC.
   WallTime utc() const {
@@ -33,7 +31,6 @@ struct IsoPeriod {
   std::int64_t months = 0;
   std::chrono::days days{};
   Duration rest{};
-  bool is_plain = true;  // It has only capitals and whole numbers up to 100,000; see above.
 };
 
 // Reads "P1M", "P2W", "PT2H30M" or "PT0.5H". Years and months have no fractions, and no part is

@@ -143,6 +143,12 @@ Finding finding_of_agent_problem(const Evidence& seen, const std::string& agent,
                                "token, adding --as master for a master. It keeps its volumes"
                              : "Stop it, or start it with a new directory")});
   }
+  if (problem.kind == wire::problem_outdated) {
+    return finding_with(
+        seen, FindingSeverity::broken,
+        fmt::format("Agent {} is refused, because it is older than release 1.1.0.", agent),
+        {advised(repair, "Upgrade it in the same directory", "Its tasks keep running.")});
+  }
   if (problem.kind == wire::problem_unfenced) {
     return finding_with(seen, FindingSeverity::soon,
                         fmt::format("Agent {} is not fenced: {}.", agent, problem.message),

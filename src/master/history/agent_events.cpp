@@ -4,7 +4,6 @@
 #include <tuple>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "master/state/event_rules.hpp"
 
 namespace cluster::master {
@@ -45,7 +44,6 @@ void AgentEvents::on_present(const AgentId& id, WallTime at) {
 
 void AgentEvents::add(const AgentRecord& agent, WallTime at, const char* kind,
                       const char* message) {
-  if (state_.format() < registry::format_of_events) return;
   EventFacts& event = pending_.emplace_back(registry::event_about(agent));
   event.at = at;
   event.kind = kind;

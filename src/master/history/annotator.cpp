@@ -5,7 +5,6 @@
 #include <utility>
 #include <variant>
 
-#include "api/model/format.hpp"
 #include "api/model/job_graph.hpp"
 #include "api/model/service.hpp"
 #include "api/model/task_ends.hpp"
@@ -32,8 +31,7 @@ bool is_on_draining_agent(const ClusterState& state, const TaskRecord& task) {
 // For a task whose kill has no stored cause. Among tasks of jobs, only a drain requests such a
 // kill.
 bool is_killed_by_cancelled_drain(const ClusterState& state, const TaskRecord& task) {
-  if (!task.job || !task.kill_requested || state.format() < registry::format_of_events)
-    return false;
+  if (!task.job || !task.kill_requested) return false;
   const JobRecord& job = *state.find(task.job->job);
   return job.spec.service.empty() || job.state != JobState::active ||
          !is_wanted(job.tasks[task.job->stage][task.job->index]);
@@ -103,7 +101,6 @@ StopCause drain_cause() {
 }
 
 void Annotator::annotate(const ClusterState& state, WallTime now, ClusterCommand& command) {
-  if (state.format() < registry::format_of_events) return;
   auto* request = std::get_if<Audited>(&command);
   if (request == nullptr) return annotate(state, now, {}, command);
   const ClusterCommand& inner = request->command->command;
@@ -172,7 +169,7 @@ void explain_kill(const ClusterState& state, const TaskRecord& task, TaskStatus&
     cause = drain_cause();
     if (!task.job) cause.message.clear();  // Frameworks may parse the agent's message.
   }
-  if (cause.reason.empty() && state.format() >= registry::format_of_events) {
+  if (cause.reason.empty()) {
     if (!task.kill_requested) {
       cause.reason = "killed_on_agent";
     } else if (!task.job) {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "master/history/trouble.hpp"
 #include "master/state/event_rules.hpp"
 
@@ -12,7 +11,7 @@ namespace cluster::master {
 std::optional<ExplainLoss> explanation_of_loss(const Parts& parts, WallTime now,
                                                const AgentId& agent, const TaskKey& key,
                                                const TaskStatus& report) {
-  if (report.state != TaskState::failed || parts.state.format() < registry::format_of_events) {
+  if (report.state != TaskState::failed) {
     return std::nullopt;
   }
   ExplainLoss command{.key = key, .report = report};
@@ -30,7 +29,7 @@ std::optional<ExplainLoss> explanation_of_loss(const Parts& parts, WallTime now,
 
 void record_restart(const ClusterState& state, const TaskKey& key, const TaskStatus& last,
                     const TaskStatus& report, Effects& effects) {
-  if (report.reason != "restarting" || state.format() < registry::format_of_events) return;
+  if (report.reason != "restarting") return;
   if (last.reason == report.reason && last.message == report.message) return;
   const TaskRecord* task = state.find(key);
   if (task == nullptr) return;
@@ -45,7 +44,7 @@ void record_oom_kills(const ClusterState& state, const TaskKey& key,
                       Effects& effects) {
   constexpr std::uint32_t kills_per_report_max = 100;
   const std::uint32_t known = last ? last->oom_kills : 0;
-  if (report.oom_kills <= known || state.format() < registry::format_of_events) return;
+  if (report.oom_kills <= known) return;
   const TaskRecord* task = state.find(key);
   if (task == nullptr) return;
   if (!last && trouble::may_have_event(state, *task, trouble::task_oom_killed)) return;

@@ -98,7 +98,6 @@ std::vector<EventFacts> backup_events(const ClusterState& state, const SetDocume
 
 std::vector<EventFacts> volume_events(const ClusterState& state, const SetDocument& command,
                                       WallTime at) {
-  if (state.format() < format_of_staged_restores) return {};
   std::vector<EventFacts> events;
   if (command.name.starts_with(documents::volume_recoveries.prefix))
     events = restore_events(state, command);

@@ -102,7 +102,7 @@ class HomeCore {
   Uplink uplink_;
   std::uint64_t last_channel_ = 0;
   Time failed_at_ = Time::min();      // When the last uplink to this leader failed.
-  Time refused_until_ = Time::min();  // The leader takes no uplinks, as those of release 1.0.
+  Time refused_until_ = Time::min();  // The leader has refused the uplink.
   SessionId last_shed_;
 };
 

@@ -1,6 +1,5 @@
 #include "master/jobs/array_shares.hpp"
 
-#include "api/model/format.hpp"
 #include "api/model/job.hpp"
 #include "base/reasons/reasons.hpp"
 #include "master/state/shared_limits.hpp"
@@ -34,7 +33,7 @@ reasons::Statement ArrayShares::refusal(const ClusterState& state, const JobInst
                                         const StageSpec& stage) {
   constexpr auto limit = registry::SharedLimit::tasks;
   last_ = nullptr;
-  if (!is_array(stage) || state.format() < registry::format_of_shares) return {};
+  if (!is_array(stage)) return {};
   const std::string team = registry::team_of_role(state.tables(), role_of(stage));
   if (team.empty()) return {};
   const auto all = static_cast<std::int64_t>(state.open_tasks() + instances.launching_count());

@@ -1,6 +1,5 @@
 #include "master/jobs/colocation_pages.hpp"
 
-#include "api/model/format.hpp"
 #include "cluster/project_names.hpp"
 
 namespace cluster::jobs {
@@ -96,7 +95,7 @@ std::optional<SetDocument> ColocationPages::add(const Change& change, const Chan
   return documents::colocations.update(state_, open_key(), [&](ColocationRecord& next) {
     const ColocationRecord before = next;
     change(next);
-    if (next == before || state_.format() < registry::format_of_colocation_pages) return;
+    if (next == before) return;
     if (entries_in(next) >= page_entries_max) prune(next);
     if (entries_in(next) < page_entries_max) return;
     next.turn = last_closed().or_empty().turn + 1;

@@ -6,7 +6,6 @@
 #include <utility>
 #include <variant>
 
-#include "api/model/format.hpp"
 #include "api/model/trouble_events.hpp"
 #include "master/jobs/round_budget.hpp"
 #include "master/shared_problems.hpp"
@@ -151,7 +150,7 @@ void JobScheduler::reconcile(const std::string& key, const master::ControllerTur
 
 void JobScheduler::record_long_waits(const master::ControllerTurn& turn) {
   context_.keys.wake(long_waits_key, turn.at.now + LongWaits::interval);
-  if (registry_.format() < registry::format_of_events || seen_ != registry_.applied()) return;
+  if (seen_ != registry_.applied()) return;
   const std::vector<StageKey> stages = long_waits_.take(core_.instances(), turn.at.now);
   if (stages.empty()) return;
   const HeldBackAgents held_back = turn.master.held_back_agents(turn.at);
@@ -174,7 +173,7 @@ void JobScheduler::record_long_waits(const master::ControllerTurn& turn) {
 
 // All masters must forget the same jobs, so the leader's option takes effect through the log.
 void JobScheduler::store_job_history() {
-  if (job_history_ == 0 || registry_.format() < registry::format_of_job_history) return;
+  if (job_history_ == 0) return;
   const std::string value = std::to_string(std::exchange(job_history_, 0));
   const DocumentRecord* known = registry_.documents().get(job_history_document);
   if (known != nullptr && known->value.view() == value) return;

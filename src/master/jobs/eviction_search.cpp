@@ -120,7 +120,7 @@ std::vector<EvictionSearch::Victim> EvictionSearch::victims_on(const AgentId& ag
     const Importance own = importance_of_running(job->spec, task->job->stage);
     victims.push_back(
         {task, job, registry::running_importance_for(state_, own, settings.role, for_role)});
-    if (!restarts_as_gang(state_, *job, task->job->stage)) continue;
+    if (!is_batch_gang(*job, task->job->stage)) continue;
     const bool is_ending = ending_stages_.contains({job->spec.id, task->job->stage});
     victims.back().tasks = is_ending ? 0 : job->tasks[task->job->stage].size();
   }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "api/model/format.hpp"
 #include "api/model/job_reserves.hpp"
 #include "base/check.hpp"
 #include "base/task/spec_rules.hpp"
@@ -85,14 +84,10 @@ std::string why_gang_never_fits(const ClusterState& state, const StageSpec& stag
          std::to_string(places);
 }
 
-bool restarts_as_gang(const ClusterState& state, const JobRecord& job, std::size_t stage) {
-  return state.format() >= registry::format_of_gangs && is_batch_gang(job, stage);
-}
-
 std::vector<TaskId> gang_peers_of(const ClusterState& state, const TaskRecord& task) {
   std::vector<TaskId> peers;
   const JobRecord* job = task.job ? state.find(task.job->job) : nullptr;
-  if (job == nullptr || !restarts_as_gang(state, *job, task.job->stage)) return peers;
+  if (job == nullptr || !is_batch_gang(*job, task.job->stage)) return peers;
   for (const JobTask& member : job->tasks[task.job->stage]) {
     if (member.state == JobTask::State::launched && member.task != task.key.task) {
       peers.push_back(member.task);

@@ -21,9 +21,7 @@ std::string why_gang_exceeds_limit(const ClusterState&, const Allocator&, const 
 // Says that the agents are too small for the gang even when they are idle; empty if they are not.
 std::string why_gang_never_fits(const ClusterState&, const StageSpec&);
 
-// True if the stage is a gang of a batch, and the state restarts it as a whole.
-bool restarts_as_gang(const ClusterState&, const JobRecord&, std::size_t stage);
-// Returns the other launched members of the task's gang; none unless `restarts_as_gang`.
+// Returns the other launched members of the task's gang; none unless `is_batch_gang`.
 std::vector<TaskId> gang_peers_of(const ClusterState&, const TaskRecord&);
 
 // Returns the resources of a member with a port of `free`, if it has none and one is free.

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "api/rules/placement_rules.hpp"
 #include "master/jobs/colocations.hpp"
 #include "master/jobs/volume_locations.hpp"
@@ -201,10 +200,8 @@ std::optional<AgentId> Homes::own_home_of(const JobSpec& job, std::uint32_t inst
     const VolumeHome* home = find_home(stored.volumes, instance, volume);
     // It is new in this version of the service, or was given up.
     if (home == nullptr || home->agent.empty()) continue;
-    const AgentId agent(home->agent);
     // If the agent is gone, the engine of services first looks for the volume on other agents.
-    return has_identities() || must_return(state_.find(agent)) ? std::optional(agent)
-                                                               : std::nullopt;
+    return AgentId(home->agent);
   }
   return std::nullopt;
 }
@@ -230,15 +227,11 @@ std::vector<VolumeHome> Homes::missing_on(const AgentId& agent, const JobSpec& j
     const VolumeHome* known = find_home(of(job.service).volumes, instance, volume);
     if (known != nullptr && known->agent == agent.value()) continue;
     VolumeHome home{.instance = instance, .volume = std::move(volume)};
-    if (known != nullptr && has_identities()) home = relocated(*known, job);
+    if (known != nullptr) home = relocated(*known, job);
     home.agent = agent.value();
     missing.push_back(std::move(home));
   }
   return missing;
-}
-
-bool Homes::has_identities() const {
-  return state_.format() >= registry::format_of_volume_identities;
 }
 
 SetDocument Homes::add(const std::string& service, std::vector<VolumeHome> homes) const {

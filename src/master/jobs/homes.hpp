@@ -68,7 +68,6 @@ class Homes {
   std::optional<AgentId> own_home_of(const JobSpec&, std::uint32_t instance) const;
   std::optional<AgentId> followed_home_of(const JobSpec&, std::uint32_t instance,
                                           std::size_t stage) const;
-  bool has_identities() const;
 
   const ClusterState& state_;
   Evacuations evacuations_;

@@ -85,10 +85,8 @@ void JobInstances::on(const ClusterEvent& event, Time now, WallTime wall) {
         refused(event.task.task, false, event.message, now);
       }
       return;
-    case Kind::format_raised:
-      for (auto& [order, book] : jobs_) find_gangs(book, record(order));
-      return;
     case Kind::secret_changed: news_ = true; return;  // Some instance may have waited for it.
+    case Kind::format_raised:
     case Kind::agent_registered:
     case Kind::agent_lost:
     case Kind::framework_registered:
@@ -220,7 +218,7 @@ void JobInstances::load(const JobRecord& record, Time now, WallTime wall) {
 void JobInstances::find_gangs(JobProgress& book, const JobRecord& record) {
   mark_changed(record.spec.id, book);
   for (std::uint32_t i = 0; i < book.stages.size(); ++i) {
-    book.stages[i].is_gang = restarts_as_gang(registry_, record, i);
+    book.stages[i].is_gang = is_batch_gang(record, i);
     book.stages[i].is_complete = registry::is_gang_complete(registry_, record, i);
     review_gang(record.spec.id, i, book.stages[i]);
   }

@@ -240,8 +240,7 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
                             .of("agent " + agent->hostname +
                                 (agent->network.subnet != 0
                                      ? " has no free address in its subnet (--network-subnet-bits)"
-                                     : " has no subnet: its --network-range is exhausted, or not "
-                                       "all masters are upgraded"))
+                                     : " has no subnet: its --network-range is exhausted"))
                             .with("agent", agent->id.value());
       if (home) return std::nullopt;
       excluded->push_back(rooms_.find(agent->id));

@@ -4,7 +4,6 @@
 #include <map>
 #include <set>
 
-#include "api/model/format.hpp"
 #include "api/model/host_ports.hpp"
 #include "api/model/importance.hpp"
 #include "api/model/job_graph.hpp"
@@ -62,10 +61,9 @@ void add_stage_files(TaskSpec& task, const JobRecord& record, std::uint32_t numb
   const JobSpec& job = record.spec;
   const StageSpec& stage = job.stages[number];
   const JobTasks& tasks = record.tasks[number];
-  const bool recomputes = state.format() >= registry::format_of_task_inputs;
   for (std::uint32_t i = 0; i < tasks.size(); ++i) {
     if (!tasks[i].output->agent) continue;
-    const bool is_lost = recomputes && !registry::has_reachable_outputs(state, tasks[i]);
+    const bool is_lost = !registry::has_reachable_outputs(state, tasks[i]);
     if (is_lost && starts_without_lost_inputs(record, task.job->stage)) continue;
     // Without an address the copy fails at once, and the outputs are computed again.
     const AgentRecord* agent = is_lost ? nullptr : state.find(tasks[i].output->agent);
@@ -195,7 +193,7 @@ void add_outputs(TaskSpec& task, const JobRecord& record, const std::vector<std:
                         .wrap = tasks.size() == 1 && is_array(job.stages[stage])};
       task.command.environment[file.variable] = std::move(results);
       if (has_files) task.settings.results_from.push_back(std::move(file));
-    } else if (state.format() >= registry::format_of_task_inputs && has_any_result(tasks)) {
+    } else if (has_any_result(tasks)) {
       // An agent that cannot make the file rejects the task instead of running it without results.
       task.settings.results_from.push_back({.stage = name});
     }

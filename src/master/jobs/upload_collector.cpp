@@ -5,7 +5,6 @@
 #include <string_view>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "api/model/schedule.hpp"
 #include "api/model/uploads.hpp"
 #include "api/wire/spec_codec.hpp"
@@ -75,7 +74,6 @@ std::vector<ClusterCommand> next_upload_removals(const ClusterState& state,
 // Returns half of each team's share, by the account of its chunks.
 std::map<std::string, std::int64_t, std::less<>> room_for_kept_uploads(const ClusterState& state) {
   std::map<std::string, std::int64_t, std::less<>> room;
-  if (state.format() < registry::format_of_shares) return room;
   const registry::SharedLimitRow& row = registry::limit_row(registry::SharedLimit::upload_mib);
   for (const std::string& team : registry::team_roles(state.tables()))
     room[sha256_hex(team)] = registry::team_share(state, row.id, team) * row.unit() / 2;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "api/model/format.hpp"
 #include "api/rules/placement_rules.hpp"
 #include "base/reasons/reasons.hpp"
 #include "base/task/external_volumes.hpp"
@@ -348,8 +347,7 @@ class UngroupedSearch {
 
   // The entry of another role's volume stays.
   bool may_record(const std::string& volume) const {
-    if (search_.state.format() < registry::format_of_colocation_pages ||
-        find_volume_agent(search_.state, volume) ||
+    if (find_volume_agent(search_.state, volume) ||
         !live_homes_of(search_.state, volume, role_).empty())
       return false;
     const auto known = find_followed(search_.state, volume);
@@ -450,7 +448,7 @@ AgentId find_recorded_holder(const ClusterState& state, const JobSpec& job, std:
 }
 
 bool lacks_volume_record(const ClusterState& state, const std::string& volume) {
-  return state.format() >= registry::format_of_colocation_pages && !owner_of_volume(volume) &&
+  return !owner_of_volume(volume) &&
          is_on_agent_disk({.kind = VolumeKind::persistent, .source = volume}) &&
          std::ranges::empty(volumes_by_name.lookup(state, volume)) &&
          !find_followed(state, volume) && !find_volume_agent(state, volume);

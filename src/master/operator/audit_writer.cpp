@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "base/reasons/sentences.hpp"
 #include "master/operator/access.hpp"
 #include "master/state/command_codec.hpp"
@@ -33,8 +32,6 @@ void AuditWriter::done(const Request& request, const std::string& failure,
 
 // If the entry is lost, the row is missing; nobody waits for it.
 void AuditWriter::write(const Request& request, std::string refused, const std::string& what) {
-  // Masters of earlier versions do not know the command.
-  if (state_.format() < registry::format_of_refusals) return;
   const RecordRefusal command{
       .row = {.at = host_.wall_now(),
               .who = request.who,

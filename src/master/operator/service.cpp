@@ -188,15 +188,6 @@ void Service::handle(Request request, Reply reply) {
                                         master::Effects& effects) mutable {
     if (!core || !requests_) return reply(wire::AdminRedirect{parts_.master.leader()});
     if (handover_.is_expected()) return reply(wire::AdminRedirect{});
-    // A job is valid in every format, but the first one would drop its results.
-    if (request.body.is<wire::SubmitJobRequest>() && parts_.expects_new_format()) {
-      return parts_.after_new_format(lifeline_.guard([this, request, reply] {
-        if (!parts_.expects_new_format()) return handle(request, reply);
-        reply(wire::Failure{{Errc::overloaded,
-                             "a new cluster takes jobs once all its masters have agreed on the "
-                             "format of their state; start those that are down, or remove them"}});
-      }));
-    }
     const Caller sender = request.caller;
     const auto caller = parts_.master.identify(sender);
     if (caller && requests_->replay(request, *caller, reply)) return;
@@ -341,7 +332,8 @@ wire::MasterStatus Service::status_for(const Caller& sender) {
                             .http = http_,
                             .format = state.format()};
   status.knows_await_reader = true;
-  status.has_receipts = state.format() >= registry::format_of_receipts;
+  // Only for 1.1.0: delete `has_receipts`. A leader of 1.1.0 may serve an earlier format.
+  status.has_receipts = state.format() >= registry::format_oldest_served;
   if (const auto failure = replog::why_stopped(parts_.log)) {
     status.failure = failure->message();
     status.is_disk_full = failure->code == Errc::disk_full;

@@ -75,10 +75,6 @@ struct ServiceParts {
   std::shared_ptr<SecretBox> secrets = nullptr;  // Null: no secret can be stored.
   // Returns null if deployments do not wait for the digests of their images.
   std::function<master::RequestResolver*()> images = [] { return nullptr; };
-  // True while a new cluster is about to leave the first format of its state. `after_new_format`
-  // calls back when that is over.
-  std::function<bool()> expects_new_format = [] { return false; };
-  std::function<void(Callback)> after_new_format = {};
   // Returns the `BackupSchedule` of this master's own backups, unless the operator has set one.
   std::function<std::optional<wire::AdminBody>()> own_backups = {};
 };

@@ -48,7 +48,7 @@ Result<void> SharedKeys::check(const wire::AdminBody& request) const {
   } else {
     key = *std::find_if(keys.begin(), keys.end() - 1,
                         [this](const std::string& one) { return is_usable(one); });
-    // Masters of earlier versions do not report their keys.
+    // Only for 1.1.0: delete the condition. Masters of that release do not report their keys.
     if (state_.format() >= registry::format_of_safe_defaults)
       lacking = masters_without(key, Silence::is_ignored);
     if (lacking.empty() || is_in_use(key)) return {};

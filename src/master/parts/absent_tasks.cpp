@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "api/model/format.hpp"
 #include "api/model/task_ends.hpp"
 #include "master/parts/tasks.hpp"
 #include "master/state/lifecycle.hpp"
@@ -80,7 +79,6 @@ bool has_resumable_task(const ClusterState& state, const AgentId& agent) {
 
 ResumeTasks tasks_to_resume(const Parts& parts, const wire::RegisterAgentRequest& request) {
   ResumeTasks command{.agent = request.agent, .tasks = {}};
-  if (parts.state.format() < registry::format_of_resumption) return command;
   for (const wire::AgentTask& task : request.tasks) {
     if (task.framework != jobs_framework() || !is_worth_resuming(task.status)) continue;
     // Open tasks are included, because their loss may be in progress.
@@ -92,7 +90,6 @@ ResumeTasks tasks_to_resume(const Parts& parts, const wire::RegisterAgentRequest
 }
 
 TaskId forget_replaced_tasks(const ClusterState& state, const TaskId& first, Effects& effects) {
-  if (state.format() < registry::format_of_resumption) return {};
   const std::set<TaskKey>& ended = state.ended_tasks();
   std::size_t read = 0;
   for (auto key = ended.lower_bound({jobs_framework(), first});

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "api/model/caller.hpp"
-#include "api/model/format.hpp"
 #include "api/model/hidden_values.hpp"
 #include "api/model/host_privileges.hpp"
 #include "api/model/job_file_move.hpp"
@@ -205,7 +204,7 @@ std::optional<Caller> audited_caller(Timestamp at, const Parts& parts, const Cal
 std::optional<AuditRecord> row_of_report(Timestamp at, const Parts& parts, const AgentId& agent,
                                          const wire::AccessQuery& report) {
   const auto who = audited_caller(at, parts, shown_caller(parts, agent, report));
-  if (!who || parts.state.format() < registry::format_of_refusals) return {};
+  if (!who) return {};
   const std::string change = report.change.substr(0, reported_change_size_max);
   const std::string what = report.task.empty() ? change + " on agent " + agent.value()
                                                : text_of(report, agent) + ": " + change;
@@ -335,7 +334,6 @@ void Refusals::record(Timestamp at, const Caller& caller, std::string what, std:
     ++parts_.counters.permission_refused;
     parts_.logger.info("refused", "who", who, "what", what, "why", why);
   }
-  if (parts_.state.format() < registry::format_of_refusals) return;
   if (recent_.size() >= recent_max) {
     std::erase_if(recent_, [&](const auto& one) {
       const bool is_command = one.first.starts_with(command_mark);

@@ -335,13 +335,14 @@ void Agents::add_to(LiveView& view, Time now) const {
     if (record.fence_after > Duration::zero())
       view.fence_waits.emplace_hint(view.fence_waits.end(), id, fence_of(id, now).wait);
   }
-  for (const auto& [id, at] : refused_at_) view.problems.emplace(id, problems_of(id, now));
+  for (const auto& [id, refusal] : refusals_) view.problems[id] = {refusal.problem};
   view.volumes = volumes_.all();
   view.features = all_features();
 }
 
 std::vector<wire::AgentProblem> Agents::problems_of(const AgentId& id, Time now) const {
-  if (refused_at_.contains(id)) return {problem_of_refused()};
+  if (auto refusal = refusals_.find(id); refusal != refusals_.end())
+    return {refusal->second.problem};
   auto entry = agents_.find(id);
   if (entry == agents_.end()) return {};
   return problems_of(id, entry->second, now);

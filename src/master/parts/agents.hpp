@@ -52,8 +52,6 @@ class Agents {
   void on_lost(Timestamp, const AgentId&, const std::string& why, Effects&);
   void on_changed(Timestamp, const AgentId&, Effects&);
   void on_schedule_changed(Timestamp, Effects&);  // The maintenance schedule has changed.
-  // Stores what the state could not hold before.
-  void on_format_raised(Timestamp, Effects&);
   // Ends the sessions of agents that may not be agents by now, and tells the others whether there
   // are permissions.
   void check_rights(Timestamp, Effects&);
@@ -125,22 +123,23 @@ class Agents {
     std::optional<Shared<wire::LoadReport>> load;   // None: it has never reported any.
     Shared<std::vector<AgentFeature>> features;     // As of its last registration.
     std::map<std::string, std::string> attributes;  // The same.
-    std::vector<Reservation> reserved;              // The same.
     bool removes_volumes = false;                   // The same.
-    AgentNetwork network;                           // The same.
-    Duration fence_after{};                         // The same.
     bool is_held_back = false;  // None of its resources are offered, because of its health.
     bool has_caution = false;   // Others are preferable, as of the last `health_changed`.
     std::set<TaskKey> strays;   // See `on_stray`.
     // Whether there are permissions, as the agent was told. None: it did not ask on this session.
     std::optional<bool> told_enforced;
-    Claimant claimant;               // The process on `session`.
-    bool is_storing_holder = false;  // A command is in progress that changes nothing else.
+    Claimant claimant;  // The process on `session`.
     // These describe its last return from being unreachable: see `awaits_neighbours`.
     WallTime lost_at{};
     Time awaits_until = Time::min();
     bool is_awaiting = false;
     bool is_down = false;  // Its machine is down for maintenance, as of the last `set_offered`.
+  };
+
+  struct Refusal {
+    Time at{};
+    wire::AgentProblem problem{};
   };
 
   void health_changed(Timestamp, const AgentId&, Effects&);
@@ -161,7 +160,7 @@ class Agents {
   void on_registration_refused(Timestamp, SessionId, const AgentId&, const std::string& why,
                                Effects&);
   void forget_refusals(Time now);
-  static wire::AgentProblem problem_of_refused();
+  void on_outdated(Timestamp, const AgentId&);
 
   // agents_fencing.cpp
   void forget_leases(Time now);
@@ -200,8 +199,8 @@ class Agents {
   Time started_at_{};
   Time start_continues_at_ = time_never;
   AgentId next_started_;
-  Time admitted_at_ = Time::min();      // When an expected agent last came.
-  std::map<AgentId, Time> refused_at_;  // These are gone, and have just tried to register.
+  Time admitted_at_ = Time::min();       // When an expected agent last came.
+  std::map<AgentId, Refusal> refusals_;  // These have just tried to register.
   VolumeReports volumes_;
   // After a restore, reports are awaited until these times.
   Time known_agents_due_ = Time::min();

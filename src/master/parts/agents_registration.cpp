@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "api/model/volume_backups.hpp"
 #include "base/check.hpp"
 #include "master/parts/absent_tasks.hpp"
@@ -26,10 +25,13 @@ namespace {
 constexpr const char* gone_agent_refusal =
     "the agent was declared gone; start it with a directory of its own, or keep its volumes: stop "
     "its node, and run `cluster join` with a new token";
+constexpr const char* outdated_agent_refusal =
+    "the agent is older than release 1.1.0, so it gets no work; its tasks keep running. Upgrade it "
+    "in the same directory, to 1.1.0 or straight to the masters' release";
 constexpr Duration refusal_shown_for = std::chrono::seconds(15);  // It tries every five seconds.
 
 AgentRecord record_of(const wire::RegisterAgentRequest& request, const AgentHolder& holder,
-                      WallTime since, std::uint32_t format) {
+                      WallTime since) {
   AgentRecord record{.id = request.agent,
                      .hostname = request.hostname,
                      .endpoint = request.endpoint,
@@ -37,12 +39,11 @@ AgentRecord record_of(const wire::RegisterAgentRequest& request, const AgentHold
                      .isolation = request.isolation,
                      .state = AgentRecord::State::registered,
                      .since = since};
-  if (format >= registry::format_of_attributes) record.attributes = request.attributes;
-  // Masters that read only earlier formats would offer the resources to everybody.
-  if (format >= registry::format_of_reservations) record.reservations = request.reserved;
-  if (format >= registry::format_of_agent_holders) record.holder = holder;
-  if (format >= registry::format_of_task_network) record.network = request.network;
-  if (format >= registry::format_of_fencing) record.fence_after = request.fence_after;
+  record.attributes = request.attributes;
+  record.reservations = request.reserved;
+  record.holder = holder;
+  record.network = request.network;
+  record.fence_after = request.fence_after;
   return record;
 }
 
@@ -52,8 +53,8 @@ bool is_recorded(const ClusterState& state, const wire::RegisterAgentRequest& re
                  const AgentHolder& holder) {
   const AgentRecord* record = state.find(request.agent);
   if (!record) return false;
-  return *record == registry::record_after_registration(
-                        state, record_of(request, holder, record->since, state.format()));
+  return *record ==
+         registry::record_after_registration(state, record_of(request, holder, record->since));
 }
 
 Claimant claimant_on(const Parts& parts, const Session& session,
@@ -90,8 +91,14 @@ void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& re
   }
   const AgentRecord* known = parts_.state.find(request.agent);
   if (known && known->state == AgentRecord::State::gone) {
-    refused_at_[request.agent] = at.now;
+    refusals_[request.agent] = {at.now,
+                                {.kind = wire::problem_refused, .message = gone_agent_refusal}};
     return refuse(Errc::closed, gone_agent_refusal);
+  }
+  // Every agent since release 1.1.0 sets this. Only `closed` would make it kill its tasks.
+  if (!request.accepts_home) {
+    if (known != nullptr) on_outdated(at, request.agent);
+    return refuse(Errc::unsupported, outdated_agent_refusal);
   }
   // An agent that has been in the cluster may return, even if its record is no longer kept.
   if (known == nullptr && !request.cluster) {
@@ -121,6 +128,7 @@ void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& re
     parts_.sessions.drop(at, old, effects);
   }
   session.agent = request.agent;
+  refusals_.erase(request.agent);
   Agent& agent = agents_[request.agent];
   agent.session = id;
   agent.newest_session = session.number;
@@ -137,9 +145,6 @@ void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& re
   if (last_features_.get() != request.features) last_features_ = request.features;
   agent.features = last_features_;
   agent.attributes = request.attributes;
-  agent.reserved = request.reserved;
-  agent.network = request.network;
-  agent.fence_after = request.fence_after;
   // An agent that starts with fencing for the first time has given itself a lease.
   if (request.fence_after > Duration::zero()) leased_at_[request.agent] = at.now;
   agent.removes_volumes = request.removes_volumes;
@@ -157,6 +162,15 @@ void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& re
     return complete_registration(at, request.agent, effects);
   }
   propose_registration(at, agent, effects);
+}
+
+// Its tasks still run, so they must not be started elsewhere while it keeps trying.
+void Agents::on_outdated(Timestamp at, const AgentId& id) {
+  const auto link = agents_.find(id);
+  if (link != agents_.end() && link->second.session) return;  // It is a copy of a connected agent.
+  if (link != agents_.end()) on_heard(at, id);
+  refusals_[id] = {at.now, {.kind = wire::problem_outdated, .message = outdated_agent_refusal}};
+  parts_.activity.on_agent(id);
 }
 
 std::optional<Error> Agents::refusal_of_claim(Timestamp at,
@@ -212,8 +226,7 @@ void Agents::prepare_registration(Timestamp at, Agent& link, Effects& effects) {
 
 void Agents::propose_registration(Timestamp at, const Agent& link, Effects& effects) {
   const AgentId& id = link.registering->agent;
-  effects.propose(RegisterAgent{record_of(*link.registering, link.claimant.holder, at.wall,
-                                          parts_.state.format())},
+  effects.propose(RegisterAgent{record_of(*link.registering, link.claimant.holder, at.wall)},
                   [this, id, session = link.session, is_change = changing_holders_.contains(id)](
                       Timestamp later, const Result<void>& result, Effects& then) {
                     if (is_change) changing_holders_.erase(id);
@@ -227,10 +240,6 @@ void Agents::on_registered(Timestamp at, const AgentId& id, Effects& effects) {
   if (!record || record->state != AgentRecord::State::registered) return;
   auto [entry, is_new] = agents_.try_emplace(id);
   if (is_new) on_heard(at, id);
-  if (std::exchange(entry->second.is_storing_holder, false) && entry->second.reconciled) {
-    if (record->network.subnet != 0) parts_.offers.on_change(at);  // Tasks may wait for it.
-    return;
-  }
   // Existing offers are based on the agent's old description.
   parts_.offers.rescind_of(at, id, effects);
   add_to_allocator(*record);
@@ -248,8 +257,7 @@ void Agents::complete_registration(Timestamp at, const AgentId& id, Effects& eff
   std::vector<wire::AgentTask> known = std::move(link.registering->tasks);
   volumes_.set(id, link.registering->volumes);
   link.registering.reset();
-  CLUSTER_CHECK(parts_.state.format() < registry::format_of_agent_holders ||
-                    parts_.state.find(id)->holder == link.claimant.holder,
+  CLUSTER_CHECK(parts_.state.find(id)->holder == link.claimant.holder,
                 "only the committed holder of an id gets tasks", id);
   link.reconciled = true;
   connected_[id] = link.session;
@@ -284,37 +292,9 @@ void Agents::on_registration_refused(Timestamp at, SessionId session, const Agen
   parts_.sessions.drop(at, session, effects);
 }
 
-void Agents::on_format_raised(Timestamp at, Effects& effects) {
-  for (auto& [id, link] : agents_) {
-    // Its command was made for the earlier format, and would not complete the registration.
-    if (link.registering) propose_registration(at, link, effects);
-    const AgentRecord* record = parts_.state.find(id);
-    if (!link.reconciled || !record) continue;
-    const bool reserves =
-        !link.reserved.empty() && parts_.state.format() >= registry::format_of_reservations;
-    AgentRecord described = *record;
-    if (parts_.state.format() >= registry::format_of_agent_holders) {
-      described.holder = link.claimant.holder;
-    }
-    if (parts_.state.format() >= registry::format_of_task_network) described.network = link.network;
-    if (parts_.state.format() >= registry::format_of_fencing)
-      described.fence_after = link.fence_after;
-    const bool is_described = record->attributes == link.attributes && !reserves;
-    if (is_described && described == *record) continue;
-    link.is_storing_holder = is_described;
-    described.attributes = link.attributes;
-    if (reserves) described.reservations = link.reserved;  // The others stay.
-    effects.propose(RegisterAgent{std::move(described)});
-  }
-}
-
 void Agents::forget_refusals(Time now) {
-  std::erase_if(refused_at_,
-                [&](const auto& one) { return one.second + refusal_shown_for <= now; });
-}
-
-wire::AgentProblem Agents::problem_of_refused() {
-  return {.kind = wire::problem_refused, .message = gone_agent_refusal};
+  std::erase_if(refusals_,
+                [&](const auto& one) { return one.second.at + refusal_shown_for <= now; });
 }
 
 }  // namespace cluster::master

@@ -190,7 +190,7 @@ void Agents::check_unreachable(Timestamp at, Effects& effects) {
   const Duration limit = parts_.options.agent_gone_after;
   if (limit <= Duration::zero() || is_suspended_) return;
   for (const auto& [since, id] : unreachable) {
-    const bool is_coming_back = agents_.contains(id);
+    const bool is_coming_back = agents_.contains(id) || refusals_.contains(id);
     if (is_coming_back || parts_.absences.of(id, at.now) < limit) continue;
     if (!loss_of_removal(parts_.state, volumes_, id).empty()) continue;  // An operator decides.
     return effects.propose(

@@ -4,7 +4,6 @@
 #include <set>
 
 #include "api/model/agent_network.hpp"
-#include "api/model/format.hpp"
 #include "api/model/host_ports.hpp"
 #include "api/model/job.hpp"
 #include "api/wire/spec_codec.hpp"
@@ -25,8 +24,6 @@ constexpr TableIndex<AgentRecord> agents_by_endpoint_host{"agents by the host of
 std::string why_on_bridge(const Parts& parts, const AgentRecord& agent,
                           const TaskSettings& settings) {
   if (!settings.allow_from.empty()) return "it has allow_from";
-  // An earlier leader would not tell the agents about the task's address.
-  if (parts.state.format() < registry::format_of_host_ports) return "not all masters are upgraded";
   const std::string unmet = unmet_need({feature_host_ports}, parts.agents.features(agent.id));
   if (!unmet.empty()) return "its agent cannot give it an address (" + unmet + ")";
   return agent.network.subnet == 0 ? "its agent has no subnet" : "";

@@ -6,7 +6,6 @@
 #include <cstdio>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "base/task/framework_names.hpp"
 #include "base/task/task_needs.hpp"
 #include "master/parts/absences.hpp"
@@ -33,15 +32,14 @@ bool is_given_id(std::string_view id) {
   return id.size() > start && id.find_first_not_of("0123456789", start) == id.npos;
 }
 
-FrameworkRecord record_of(const wire::Subscribe& call, const FrameworkId& id, WallTime since,
-                          std::uint32_t format) {
+FrameworkRecord record_of(const wire::Subscribe& call, const FrameworkId& id, WallTime since) {
   return FrameworkRecord{.id = id,
                          .name = call.name,
                          .role = call.role,
                          .failover_timeout = call.failover_timeout,
                          .state = FrameworkRecord::State::active,
                          .since = since,
-                         .info = format >= registry::format_of_info ? call.info : Bytes()};
+                         .info = call.info};
 }
 
 }  // namespace
@@ -116,18 +114,16 @@ void Frameworks::subscribe(Timestamp at, SessionId id, const wire::Subscribe& ca
   link.newest_session = session.number;
   link.subscribed = false;
   link.away_until = time_never;
-  link.info = call.info;
   link.role = call.role;
   link.takes_reserved = call.takes_reserved;
   link.leaves_revocable = call.leaves_revocable;
   link.offer_size = call.offer_size;
   set_caller(link, std::move(shown), std::move(caller));
   ++parts_.counters.subscriptions;
-  const std::uint32_t format = parts_.state.format();
-  if (!link.registering && record && *record == record_of(call, framework, record->since, format)) {
+  if (!link.registering && record && *record == record_of(call, framework, record->since)) {
     return complete_subscription(at, framework, effects);
   }
-  link.registering = record_of(call, framework, at.wall, format);
+  link.registering = record_of(call, framework, at.wall);
   effects.propose(
       RegisterFramework{*link.registering},
       if_refused([this, framework](Timestamp later, const std::string& why, Effects& then) {
@@ -147,17 +143,6 @@ void Frameworks::on_disconnected(Timestamp at, const FrameworkId& id, Effects& e
   FrameworkRecord record = *known;
   record.since = at.wall;
   effects.propose(RegisterFramework{std::move(record)});
-}
-
-void Frameworks::on_format_raised(Effects& effects) const {
-  for (const auto& [id, link] : frameworks_) {
-    const FrameworkRecord* known = link.subscribed ? parts_.state.find(id) : nullptr;
-    if (link.registering) known = &*link.registering;
-    if (!known || known->info == link.info) continue;
-    FrameworkRecord record = *known;
-    record.info = link.info;
-    effects.propose(RegisterFramework{std::move(record)});
-  }
 }
 
 void Frameworks::on_registered(Timestamp at, const FrameworkId& id, Effects& effects) {

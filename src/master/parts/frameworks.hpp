@@ -32,8 +32,6 @@ class Frameworks {
   void on_registered(Timestamp, const FrameworkId&, Effects&);
   void on_removed(Timestamp, const FrameworkId&, Effects&);
   void on_disconnected(Timestamp, const FrameworkId&, Effects&);
-  // Stores what the state could not hold before.
-  void on_format_raised(Effects&) const;
 
   // Ends the sessions of frameworks whose callers lack the right by now.
   void check_rights(Timestamp, Effects&);
@@ -82,7 +80,6 @@ class Frameworks {
     Time away_since{};
     Time away_until = time_never;  // The framework is removed at this time.
     std::size_t launches = 0;      // Number of launches in progress.
-    Bytes info;                    // As of its last subscription, like the fields below.
     std::string role;
     bool takes_reserved = false;
     bool leaves_revocable = false;

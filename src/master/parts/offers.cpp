@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "api/model/holdings.hpp"
 #include "api/model/host_privileges.hpp"
 #include "api/wire/spec_codec.hpp"
@@ -286,9 +285,6 @@ void Offers::accept(Timestamp at, const FrameworkId& framework, const wire::Acce
 std::string Offers::problem_of(const Accepted& accepted, const OperationRecord& operation) const {
   using Kind = OperationRecord::Kind;
   const Volume& volume = operation.volume;
-  if (parts_.state.format() < registry::format_of_reservations) {
-    return "not all masters can store reservations yet; try again in a moment";
-  }
   // The log takes no other ids.
   if (!rules::is_id(operation.id.value())) {
     return rules::problem_of_id("the operation's id", operation.id.value());

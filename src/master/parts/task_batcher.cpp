@@ -4,7 +4,6 @@
 #include <utility>
 #include <variant>
 
-#include "api/model/format.hpp"
 #include "master/state/command_codec.hpp"
 
 namespace cluster::master {
@@ -35,8 +34,7 @@ Result<void> result_of_task(const TaskKey& key, const Result<void>& of_entry,
 
 }  // namespace
 
-bool TaskBatcher::take(ClusterCommand& command, Proposals::Done& done, std::uint32_t format) {
-  if (format < registry::format_of_task_batches) return false;
+bool TaskBatcher::take(ClusterCommand& command, Proposals::Done& done) {
   auto* launch = std::get_if<LaunchTask>(&command);
   if (launch != nullptr && take_launch(launch->task, done)) return true;
   auto* end = std::get_if<EndTask>(&command);

@@ -19,9 +19,9 @@ class TaskBatcher {
   TaskBatcher(Proposals& proposals, std::size_t entry_size_max)
       : proposals_(proposals), entry_size_max_(entry_size_max) {}
 
-  // Moves the command and `done` into a batch, if a state of this format allows that. Otherwise it
+  // Moves the command and `done` into a batch, if it is of such a kind. Otherwise it
   // flushes and returns false, and the caller adds the command to the proposals.
-  bool take(ClusterCommand&, Proposals::Done& done, std::uint32_t format);
+  bool take(ClusterCommand&, Proposals::Done& done);
   // Adds the open batch to the proposals.
   void flush();
 

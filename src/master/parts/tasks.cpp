@@ -143,13 +143,10 @@ void Tasks::on_ended(Timestamp at, const ClusterEvent& event, Effects& effects) 
       effects.send(session, wire::AgentMessage(wire::KillAgentTask{key.framework, key.task}));
     }
   }
-  const auto reported = ends_with_data_.extract(key);
   if (event.is_acknowledged) return;
   const TaskRecord* record = parts_.state.find(key);
   if (!record || !is_terminal(record->status.state)) return;
-  TaskStatus status = record->status;
-  if (reported && reported.mapped().state == status.state) status.data = reported.mapped().data;
-  parts_.frameworks.queue_update(key, std::move(status), effects);
+  parts_.frameworks.queue_update(key, record->status, effects);
 }
 
 // Handles an agent's report about a task, as an update or during registration.
@@ -203,9 +200,6 @@ void Tasks::on_update(Timestamp at, const AgentId& agent, const FrameworkId& fra
       explain_kill(parts_.state, *record, status);
       if (const JobRecord* job = record->job ? parts_.state.find(record->job->job) : nullptr)
         classify_end(job->spec, status);
-    }
-    if (!status.data.empty() && parts_.state.format() < registry::format_of_status_data) {
-      ends_with_data_[key] = status;
     }
     EndTask end{.key = key, .status = std::move(status)};
     add_step(task, end.status);

@@ -69,8 +69,6 @@ class Tasks {
   };
   // The uncommitted ones in `tasks_`.
   std::unordered_map<AgentId, std::map<TaskKey, Launch>> launches_;
-  // Proposed ends whose data the state's format cannot hold yet. The framework gets it from here.
-  std::map<TaskKey, TaskStatus> ends_with_data_;
 };
 
 }  // namespace cluster::master

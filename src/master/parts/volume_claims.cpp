@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "api/model/holdings.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/task/external_volumes.hpp"
@@ -66,15 +65,15 @@ Bytes spec_with_claims(const ClusterState& state, const VolumeReports& reports,
   auto spec = wire::decode_task_spec(bytes);
   if (!spec || spec->settings.volumes.empty()) return stored;
   const JobRecord* job = task.job ? state.find(task.job->job) : nullptr;
-  const bool is_tracked = job != nullptr && state.format() >= registry::format_of_volume_identities;
   const ServiceVolumes homes =
-      is_tracked ? registry::find_service_volumes(state, job->spec.service) : ServiceVolumes();
+      job != nullptr ? registry::find_service_volumes(state, job->spec.service) : ServiceVolumes();
   VolumeClaims claims;
   for (const VolumeMount& mount : spec->settings.volumes) {
     if (mount.kind != VolumeKind::persistent) continue;
     VolumeClaim claim{.role = claiming_role(state, task, mount.source)};
     const bool has_home =
-        is_tracked && std::ranges::count(volumes_of(job->spec, task.job->index), mount.source) > 0;
+        job != nullptr &&
+        std::ranges::count(volumes_of(job->spec, task.job->index), mount.source) > 0;
     const VolumeHome* home = has_home ? find_home(homes, task.job->index, mount.source) : nullptr;
     if (home != nullptr) {
       const ServiceRecord& service = registry::find_service_record(state, homes.service);

@@ -356,7 +356,7 @@ Result<void> cancel(const ClusterState& state, ServiceRecord& service, const Cha
     return wrong("version " + std::to_string(deployment.from) +
                  " was stopped and cannot run again; deploy another one");
   }
-  go_back(state, service, origin.at, "cancelled by " + origin.by);
+  go_back(service, origin.at, "cancelled by " + origin.by);
   return {};
 }
 
@@ -533,7 +533,7 @@ Result<ChangedService> change(const ClusterState& state, const ServiceRecord& kn
         problem = problem_of_majority(state, service, request.number);
       }
       if (!problem.empty()) return wrong(std::move(problem));
-      const ScalingCause cause = storable_cause(state, request.cause);
+      const ScalingCause cause = request.cause;
       // Rules that have scaled the service to 0 must rest too.
       if (request.cause == ScalingCause::project_stop && service.instances == 0 &&
           request.number == 0 && !stop_of_service(service))

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "base/check.hpp"
 #include "master/service_rules/rollout.hpp"
 
@@ -99,18 +98,13 @@ void begin_next_batch(ServiceRecord& service, WallTime at) {
   enter(service, DeploymentState::running, at);
 }
 
-void go_back(const ClusterState& state, ServiceRecord& service, WallTime at, std::string message) {
+void go_back(ServiceRecord& service, WallTime at, std::string message) {
   ServiceDeployment& deployment = *service.deployment;
   CLUSTER_CHECK(deployment.from != 0, "there is a version to go back to", service.name);
   scale(service, deployment.instances_before,
-        "version " + std::to_string(deployment.to) + " is rolled back", at,
-        storable_cause(state, ScalingCause::rollback));
+        "version " + std::to_string(deployment.to) + " is rolled back", at, ScalingCause::rollback);
   service.current = deployment.from;
   enter(service, DeploymentState::rolling_back, at, std::move(message));
-}
-
-ScalingCause storable_cause(const ClusterState& state, ScalingCause cause) {
-  return state.format() >= registry::format_of_scaling_causes ? cause : ScalingCause::other;
 }
 
 bool is_last_batch(const ServiceRecord& service) {

@@ -29,9 +29,7 @@ void enter(ServiceRecord&, DeploymentState, WallTime at, std::string message = {
 // Continues with the next batch.
 void begin_next_batch(ServiceRecord&, WallTime at);
 // Begins to go back to the version before the deployment, which must exist.
-void go_back(const ClusterState&, ServiceRecord&, WallTime at, std::string message);
-// Returns `other` while a master may not know causes, because it would not manage such a record.
-ScalingCause storable_cause(const ClusterState&, ScalingCause);
+void go_back(ServiceRecord&, WallTime at, std::string message);
 
 // True if the deployment has no batch after the current one.
 bool is_last_batch(const ServiceRecord&);

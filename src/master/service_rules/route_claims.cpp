@@ -5,7 +5,6 @@
 #include <set>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "api/model/job_network.hpp"
 #include "api/model/project_scope.hpp"
 #include "base/bytes/crc32c.hpp"
@@ -365,7 +364,6 @@ Result<ChangedService> claim_routes(const ClusterState& state, const ServiceReco
     if (!other.record.is_stopping) warnings.merge(sharing_warnings(state, routes, other, lost));
   }
   changed->warnings.insert(changed->warnings.end(), warnings.begin(), warnings.end());
-  if (state.format() < registry::format_of_routes) service.claims.clear();
   return changed;
 }
 

@@ -1,7 +1,5 @@
 #include "master/service_rules/version_images.hpp"
 
-#include "api/model/format.hpp"
-
 namespace cluster::services {
 
 Result<VersionImages> images_to_deploy(const ClusterState& state,
@@ -9,8 +7,7 @@ Result<VersionImages> images_to_deploy(const ClusterState& state,
                                        const ServiceVersion* running, bool has_same_tasks) {
   constexpr std::size_t problem_size_max = 500;
   VersionImages images;
-  if (state.format() < registry::format_of_image_pins || !request.settings.pin_images)
-    return images;
+  if (!request.settings.pin_images) return images;
   images.problem = request.image_problem.substr(0, problem_size_max);
   // The text comes from a registry, and must survive JSON and terminals unchanged.
   for (char& c : images.problem) {

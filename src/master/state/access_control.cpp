@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "api/model/caller.hpp"
-#include "api/model/format.hpp"
 #include "api/model/session_tokens.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/reasons/reasons.hpp"
@@ -80,8 +79,7 @@ bool needs_no_grants(const Caller& caller) {
 }
 
 bool has_earlier_owners(const ClusterState& state) {
-  if (state.format() < format_of_safe_defaults) return state.format() > format_first;
-  return state.documents().contains(earlier_owners_document);
+  return state.has_earlier_permissions() || state.documents().contains(earlier_owners_document);
 }
 
 // A request may wait for longer than its task lives.

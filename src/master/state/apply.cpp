@@ -8,6 +8,7 @@
 #include "api/model/holdings.hpp"
 #include "api/model/importance.hpp"
 #include "base/check.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/project_gate.hpp"
 #include "master/state/registry_shares.hpp"
 #include "master/state/revisions.hpp"
@@ -91,9 +92,8 @@ void RegistryApply::on(const RaiseFormat& command) {
   }
   const bool may_have_unmarked_gap = state_.format_ < registry::format_of_audit_gaps &&
                                      tables_.audit.size() >= state_.limits_.audit_kept;
-  const bool has_earlier_permissions = state_.format_ > registry::format_first &&
-                                       state_.format_ < registry::format_of_safe_defaults &&
-                                       command.format >= registry::format_of_safe_defaults;
+  const bool has_earlier_permissions =
+      state_.has_earlier_permissions() && command.format >= registry::format_of_safe_defaults;
   state_.format_ = command.format;
   if (may_have_unmarked_gap) mark_audit_gap(tables_.audit.front().position - 1);
   state_.format_by_ = command.by;

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "api/model/format.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/apply.hpp"
 #include "master/state/host_policy.hpp"

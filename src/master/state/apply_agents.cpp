@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "api/model/evacuation.hpp"
-#include "api/model/format.hpp"
 #include "api/model/holdings.hpp"
 #include "api/model/task_ends.hpp"
 #include "api/model/volume_backups.hpp"
 #include "base/check.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/apply.hpp"
 #include "master/state/job_lookup.hpp"
 #include "master/state/registration.hpp"

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/model/format.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/apply.hpp"
 
 namespace cluster {

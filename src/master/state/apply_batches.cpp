@@ -9,8 +9,8 @@
 // passes on to those that can then not begin.
 #include <algorithm>
 
-#include "api/model/format.hpp"
 #include "api/model/job_graph.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/apply.hpp"
 
 namespace cluster {

@@ -2,9 +2,9 @@
 #include <set>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "api/model/job_ages.hpp"
 #include "api/model/team.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/apply.hpp"
 #include "master/state/project_gate.hpp"
 

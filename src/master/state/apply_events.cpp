@@ -5,6 +5,7 @@
 #include "api/model/task_ends.hpp"
 #include "api/model/trouble_events.hpp"
 #include "api/model/volume_backups.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/apply.hpp"
 #include "master/state/event_rules.hpp"
 
@@ -81,7 +82,7 @@ void RegistryApply::record_end(const TaskRecord& task, const TaskStatus& status)
   if (kind == nullptr) return;
   EventFacts event = registry::event_about(state_, task, status);
   event.kind = kind;
-  if (state_.format() >= format_of_staged_restores && is_stopped_for_volume(status)) {
+  if (state_.format() >= registry::format_of_staged_restores && is_stopped_for_volume(status)) {
     event.kind = "task_stopped";
     event.reason = "volume_needed";
   }

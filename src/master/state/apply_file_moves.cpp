@@ -3,6 +3,7 @@
 
 #include "api/model/format.hpp"
 #include "api/model/job_task_ids.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/apply.hpp"
 #include "master/state/file_holders.hpp"
 

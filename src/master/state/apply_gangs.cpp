@@ -4,9 +4,9 @@
 // others. Members fail when they lose a peer, and often report that before the peer's own end is
 // known. So the cause is final only when the last member has ended: a preemption or a loss of any
 // member replaces a failure. With `ends_with_rank_0`, so does the success of rank 0.
-#include "api/model/format.hpp"
 #include "api/model/task_ends.hpp"
 #include "base/task/retry_rules.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/apply.hpp"
 #include "master/state/gang_end.hpp"
 

@@ -17,6 +17,7 @@
 #include "base/check.hpp"
 #include "base/task/retry_rules.hpp"
 #include "base/task/spec_rules.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/apply.hpp"
 
 namespace cluster {

@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "api/model/format.hpp"
 #include "api/model/job_ages.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/apply.hpp"
 #include "master/state/job_files.hpp"
 

@@ -17,6 +17,7 @@
 #include "api/model/job_graph.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "api/model/lost_outputs.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/apply.hpp"
 #include "master/state/gang_end.hpp"
 #include "master/state/task_inputs.hpp"

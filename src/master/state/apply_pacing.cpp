@@ -2,7 +2,7 @@
 #include <string>
 #include <utility>
 
-#include "api/model/format.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/apply.hpp"
 
 namespace cluster {

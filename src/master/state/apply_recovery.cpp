@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "api/model/service.hpp"
 #include "api/model/service_volumes.hpp"
 #include "api/model/task_ends.hpp"
 #include "api/model/volume_backups.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/apply.hpp"
 #include "master/state/event_rules.hpp"
 #include "master/state/resumption.hpp"
@@ -23,7 +23,7 @@ constexpr std::uint32_t attempts_skipped = 1000;
 // revisions, by which the leader recognizes the moves of the backup.
 std::vector<DocumentRecord> unconfirmed_volume_records(const ClusterState& state) {
   std::vector<DocumentRecord> records;
-  if (state.format() < format_of_backup_states) return records;
+  if (state.format() < registry::format_of_backup_states) return records;
   for (const auto& stored : documents::volumes.all(state)) {
     if (stored.is_foreign() || !documents::services.find(state, stored.key()).exists()) continue;
     ServiceVolumes volumes = *stored;

@@ -10,6 +10,7 @@
 
 #include "api/model/format.hpp"
 #include "api/model/job_graph.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/apply.hpp"
 
 namespace cluster {

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "api/model/format.hpp"
 #include "base/bytes/word_patch.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/apply.hpp"
 #include "master/state/resumption.hpp"
 

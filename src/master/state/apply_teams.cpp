@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/task/framework_names.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/apply.hpp"
 #include "master/state/teams.hpp"
@@ -26,7 +27,9 @@ std::vector<typename Rows::Key> keys_of_rows_where(const Rows& rows, Predicate i
 
 void RegistryApply::end_team(const std::string& team) {
   const TeamState stage = documents::teams.find(state_, team).or_empty().state;
-  if (state_.format_ < format_of_team_records || stage == TeamState::active || team.empty()) return;
+  if (state_.format_ < registry::format_of_team_records || stage == TeamState::active ||
+      team.empty())
+    return;
   const auto is_its_token = [&](const TokenRecord& token) {
     return registry::is_only_in_team(state_, team, token.principal, token.groups);
   };

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "api/model/commands.hpp"
+#include "api/model/format.hpp"
 #include "api/model/records.hpp"
 #include "cluster/resources.hpp"
 #include "cluster/result.hpp"
@@ -53,9 +54,6 @@ struct RegistryLimits {
   bool shares_specs = false;
 };
 
-// The format with which every state begins; api/model/format.hpp describes them all.
-inline constexpr std::uint32_t state_format_first = 4;
-
 // Names for the forms of `ClusterTables`.
 template <class Row>
 using RowTable = Table<Row, KeyOfRecord>;
@@ -66,7 +64,7 @@ using RowView = typename RowTable<Row>::View;
 struct ClusterView : ClusterTables<RowView, RowHistory> {
   Position applied;
   ClusterUid cluster;
-  std::uint32_t format = state_format_first;
+  std::uint32_t format = registry::format_first;
 };
 
 class ClusterState {
@@ -139,6 +137,17 @@ class ClusterState {
   ClusterUid cluster() const { return cluster_; }  // Set by the first term; 0 before.
   // The format that all masters can read (format.hpp); newer commands must not be proposed.
   std::uint32_t format() const { return format_; }
+  // Returns the command with which a leader raises this state to `format_oldest_served`.
+  RaiseFormat raise_to_served() const {
+    return {.format = registry::format_oldest_served,
+            .by = format_ == registry::format_first ? by_new_cluster : "1.1.0"};
+  }
+  // True if an earlier release has run this cluster, and format 13 has not begun. That format then
+  // keeps the permissions that the cluster had. A new cluster only passes through format 12.
+  bool has_earlier_permissions() const {
+    return format_ > registry::format_first && format_ < registry::format_of_safe_defaults &&
+           format_by_ != by_new_cluster;
+  }
   // Number of frameworks ever registered, used to create new ids.
   std::uint64_t frameworks_made() const { return frameworks_made_; }
 
@@ -161,8 +170,11 @@ class ClusterState {
 
   RegistryLimits limits_;
   Position applied_;
+  // A master that cannot read a format names its `by`. This one is stored, so it must not change.
+  static constexpr const char* by_new_cluster = "1.1.0 (new cluster)";
+
   ClusterUid cluster_;
-  std::uint32_t format_ = state_format_first;
+  std::uint32_t format_ = registry::format_first;
   std::string format_by_;  // The version that raised the format.
   std::array<std::uint64_t, 2> digest_{};
   Tables tables_;

@@ -123,9 +123,9 @@ Bytes encode(const ClusterCommand& command) {
       words_expected_of(command));
 }
 
-Bytes encode_entry(const ClusterCommand& command, std::size_t size_max, std::uint32_t format) {
+Bytes encode_entry(const ClusterCommand& command, std::size_t size_max) {
   Bytes entry = encode(command);
-  if (entry.size() <= size_max || format < registry::format_of_compressed_entries) return entry;
+  if (entry.size() <= size_max) return entry;
   if (entry.size() > unpacked_size_max) return entry;  // No master could read it.
   Bytes smaller = compress(entry.view());
   return smaller.empty() ? entry : smaller;

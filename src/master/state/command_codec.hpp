@@ -16,9 +16,9 @@ inline constexpr std::size_t batched_tasks_max = 256;
 inline constexpr std::size_t batched_specs_size_max = 4U << 20;
 
 Bytes encode(const ClusterCommand&);
-// Returns the command as an entry of a log that takes `size_max` bytes. A larger one is compressed
-// if masters of this format can read that; a graph of thousands of stages needs it.
-Bytes encode_entry(const ClusterCommand&, std::size_t size_max, std::uint32_t format);
+// Returns the command as an entry of a log that takes `size_max` bytes. A larger one is compressed;
+// a graph of thousands of stages needs that.
+Bytes encode_entry(const ClusterCommand&, std::size_t size_max);
 // Decodes a command. Fails with `unsupported` if the command begins a format that this version
 // cannot read: nothing after it may be applied.
 Result<ClusterCommand> decode_registry_command(ByteView);

@@ -6,13 +6,13 @@
 #include <unordered_map>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "api/model/task_ends.hpp"
 #include "base/bytes/row_hash.hpp"
 #include "base/check.hpp"
 #include "base/task/framework_names.hpp"
 #include "base/text/hex.hpp"
 #include "cluster/project_names.hpp"
+#include "formats/state_rules.hpp"
 
 namespace cluster::registry {
 namespace {

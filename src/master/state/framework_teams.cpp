@@ -7,10 +7,10 @@
 #include <set>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "base/task/framework_volumes.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/rules.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/host_policy.hpp"

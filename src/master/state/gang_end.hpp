@@ -3,7 +3,7 @@
 
 #include <cstddef>
 
-#include "api/model/format.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/cluster_state.hpp"
 
 namespace cluster::registry {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "api/model/format.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/task_network.hpp"
 
 namespace cluster::registry {

@@ -4,8 +4,8 @@
 #include <string_view>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "base/reasons/reasons.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/share_usage.hpp"
 #include "master/state/teams.hpp"
 

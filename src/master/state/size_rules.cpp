@@ -1,9 +1,9 @@
 #include "master/state/size_rules.hpp"
 
-#include "api/model/format.hpp"
 #include "api/model/job.hpp"
 #include "api/model/size_limits.hpp"
 #include "base/metrics/metrics.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/access_objects.hpp"
 
 namespace cluster::registry {

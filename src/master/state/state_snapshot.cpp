@@ -30,8 +30,6 @@ using registry::StateEnd;
 using registry::StateHead;
 using registry::StatePart;
 
-static_assert(state_format_first == registry::format_first);
-
 namespace {
 
 constexpr ByteView magic = "clstate1";

@@ -4,11 +4,11 @@
 #include <utility>
 #include <vector>
 
-#include "api/model/format.hpp"
 #include "api/model/task_token.hpp"
 #include "base/reasons/reasons.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_identity.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/access_control.hpp"
 #include "master/state/access_objects.hpp"
 #include "master/state/revoked_users.hpp"

@@ -2,8 +2,8 @@
 
 #include <bitset>
 #include <variant>
-#include "api/model/format.hpp"
 #include "api/model/host_ports.hpp"
+#include "formats/state_rules.hpp"
 
 namespace cluster::registry {
 namespace {

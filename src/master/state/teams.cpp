@@ -1,4 +1,5 @@
 #include "master/state/teams.hpp"
+#include "formats/state_rules.hpp"
 
 #include <algorithm>
 

@@ -24,7 +24,7 @@ PoolWorld::PoolWorld(std::uint64_t seed)
                                 .gone_agents_kept = 20,
                                 .events_kept = 20}),
                   live, WallTime(std::chrono::years(50))) {
-  simulation_.apply(RaiseFormat{format_of_pools, "simulation"});
+  simulation_.apply(state().raise_to_served());
   simulation_.apply(RegisterFramework{{.id = jobs_framework(), .name = "jobs"}});
   elect_leader();
 }

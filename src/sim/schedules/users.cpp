@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "sim/schedules/calendar.hpp"
 
 namespace cluster::sim {
@@ -51,7 +50,7 @@ std::optional<WallTime> ScheduleUsers::next_due(const ClusterState& state, WallT
 
 void ScheduleUsers::act() {
   SimMaster* master = cluster_.leader();
-  if (master != nullptr && master->registry->state().format() >= registry::format_of_conditions) {
+  if (master != nullptr) {
     const ClusterState& state = master->registry->state();
     for (const char* name : schedule_names) act_on(state, name, master->host->wall_now());
   }

@@ -170,7 +170,7 @@ RerunJob any_rerun(Random& random, const JobRecord& job, const std::string& stag
 std::string BatchRules::problem_of(const std::vector<ClusterEvent>& events,
                                    const ClusterState& state) {
   using Kind = ClusterEvent::Kind;
-  // Before format 12, a stop changes neither the tasks of a batch nor its stages.
+  // A stop may change neither the tasks of a batch nor its stages.
   const bool is_by_hand = std::ranges::none_of(events, [](const ClusterEvent& event) {
     return event.kind == Kind::task_ended || event.kind == Kind::instances_changed;
   });

@@ -43,7 +43,7 @@ TaskCluster::TaskCluster(World& world, Network& network, TaskClusterOptions opti
     master.process = next_process(master.name);
     master.peer = {NodeId(i), {master.name, port}};
     master.process.disks = &master.disks;
-    master.is_old = options_.old_format != 0;
+    master.is_old = options_.begins_old;
   }
   while (agents_.size() < options_.agents) add_agent();
 }
@@ -61,8 +61,6 @@ SimAgent& TaskCluster::add_agent() {
   agent.name = "agent-" + std::to_string(agents_.size());
   agent.process = next_process(agent.name);
   agent.zone = std::to_string(agents_.size() % options_.zones);
-  agent.is_old = options_.old_format != 0;
-  agent.uses_homes = options_.uses_homes;
   agent.fence_after = options_.fence_after * options_.pace;
   agent.disk.identity.agent = id_of(agent);
   agent.machine = std::make_unique<TaskMachine>(world_, checker_, options_.plan);
@@ -132,7 +130,7 @@ void TaskCluster::start(SimMaster& master) {
                               if (master.controllers) master.controllers->on_report(key, status);
                             }});
   for (const runtime::Lane lane : {runtime::Lane::standby, runtime::Lane::uplink}) {
-    if (master.is_old) host.transport().serve(*listener, lane, nullptr);
+    if (!options_.takes_uplinks) host.transport().serve(*listener, lane, nullptr);
   }
   master.registry->subscribe([this, &master, last = Position()](
                                  Position at, const std::vector<ClusterEvent>& events) mutable {
@@ -171,7 +169,7 @@ master::Surroundings TaskCluster::surroundings_of(SimMaster& master) const {
   return outside;
 }
 
-// A new leader raises the format, like a node's master.
+// A new leader raises the format further, as the comparison of digests does in a node.
 void TaskCluster::lead(SimMaster& master, bool is_leading) {
   master.core = nullptr;
   if (!is_leading) return;
@@ -186,10 +184,9 @@ void TaskCluster::lead(SimMaster& master, bool is_leading) {
 }
 
 std::uint32_t TaskCluster::wanted_format() const {
-  const std::uint32_t newest = registry::format_newest();
   const bool has_old = std::ranges::any_of(masters_, &SimMaster::is_old);
-  const std::uint32_t wanted = has_old ? options_.old_format : options_.format;
-  return wanted == 0 ? newest : std::min(wanted, newest);
+  if (has_old) return registry::format_oldest_served;
+  return options_.format == 0 ? registry::format_newest() : options_.format;
 }
 
 void TaskCluster::raise_format() {
@@ -216,8 +213,7 @@ agentlib::CoreOptions TaskCluster::options_of(const SimAgent& agent) const {
                   .retry_min = milliseconds(50) * options_.pace,
                   .retry_max = milliseconds(500) * options_.pace,
                   .register_timeout = seconds(2) * options_.pace,
-                  .seed = agent.host->random_seed(),
-                  .accepts_home = agent.uses_homes && !agent.is_old};
+                  .seed = agent.host->random_seed()};
   options.hostname = agent.name;
   options.endpoint = {agent.name, port};
   options.total = options_.resources;
@@ -226,11 +222,10 @@ agentlib::CoreOptions TaskCluster::options_of(const SimAgent& agent) const {
   options.network = options_.network;
   options.isolation = "simulated";
   if (agent.machine->volume_report) options.volumes = agent.machine->volume_report();
-  if (!agent.is_old) options.features = options_.features;
-  if (!agent.is_old)
-    options.holder = {.boot = std::to_string(agent.boots), .directory = agent.name};
+  options.features = options_.features;
+  options.holder = {.boot = std::to_string(agent.boots), .directory = agent.name};
   options.fence = {
-      .after = agent.is_old ? Duration() : agent.fence_after,
+      .after = agent.fence_after,
       .lease = shifted_lease(agent.machine->lease(), agent.host->now() - world_.now())};
   options.resend_interval = seconds(1) * options_.pace;
   options.stop_timeout = seconds(1) * options_.pace;
@@ -243,10 +238,8 @@ void TaskCluster::start(SimAgent& agent) {
   agent.has_ended = false;
   Process& host = boot(agent.process);
   agent.host = &host;
-  if (!agent.is_old) {
-    agent.machine->set_lease(
-        agentlib::lease_at_start(agent.machine->lease(), world_.now(), agent.fence_after));
-  }
+  agent.machine->set_lease(
+      agentlib::lease_at_start(agent.machine->lease(), world_.now(), agent.fence_after));
   agent.launcher = std::make_unique<SimLauncher>(world_, host, *agent.machine, checker_);
   agent.prober = std::make_unique<SimProber>(world_, host, *agent.machine);
   agent.driver = std::make_unique<agentlib::AgentDriver>(

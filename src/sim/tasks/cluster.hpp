@@ -42,9 +42,8 @@ struct TaskClusterOptions {
   std::uint64_t first_process = 1;  // The id of the first master's process; the others follow.
   std::function<Logger(const std::string& name)> logger;
   std::uint32_t format = 0;  // The masters raise the state to this format; 0: the newest.
-  // All processes begin as an earlier version, which reads only formats up to this one and has no
-  // agents with features, until `upgrade`. 0: none does.
-  std::uint32_t old_format = 0;
+  // The masters begin as the previous release, which reads `format_oldest_served`, until `upgrade`.
+  bool begins_old = false;
   SnapshotPolicy snapshots{};
   // Multiplies the following intervals, and all others at which masters and agents look at each
   // other, so that simulated days pass quickly.
@@ -67,7 +66,7 @@ struct TaskClusterOptions {
   std::function<void()> on_restore{};
   bool checks_entries = true;  // The checker scans the state, which tests of costs cannot have.
   Duration fence_after{};      // Each agent begins with this, multiplied by `pace`.
-  bool uses_homes = true;      // Each agent begins with this.
+  bool takes_uplinks = true;   // False: no master can be a home, so agents go to the leader.
 };
 
 struct SimMaster {
@@ -85,7 +84,7 @@ struct SimMaster {
   Time leads_since{};            // By its own clock.
   std::uint64_t checked = 0;     // The changes that were checked last.
   bool is_up = false;
-  bool is_old = false;  // It runs the earlier version.
+  bool is_old = false;  // It runs the previous release.
 };
 
 struct SimAgent {
@@ -105,9 +104,7 @@ struct SimAgent {
   bool is_up = false;
   bool is_deleted = false;  // Its machine never starts again.
   bool has_ended = false;   // Its driver has failed or was stopped, and must be started again.
-  bool is_old = false;      // It runs the earlier version.
   Duration fence_after{};   // A change applies from its next start.
-  bool uses_homes = true;   // Likewise. False: it talks only to the leader, as in version 1.0.
 };
 
 struct MastersBackup {
@@ -146,12 +143,11 @@ class TaskCluster {
   void restore(const MastersBackup&);  // Restarts all masters from it, as a new cluster.
   // Cuts all agents off from one master, or from all if it is null.
   void cut_agents_off(const SimMaster* only = nullptr);
-  // Restarts a master or an agent with the present version.
-  template <class Machine>
-  void upgrade(Machine& machine) {
-    crash(machine);
-    machine.is_old = false;
-    start(machine);
+  // Restarts a master with the present version.
+  void upgrade(SimMaster& master) {
+    crash(master);
+    master.is_old = false;
+    start(master);
   }
   // Raises the state's format if all masters read a newer one, as masters do again and again.
   void raise_format();

@@ -14,7 +14,6 @@ void add_harder_faults(TaskFaultPlan& plan, std::uint64_t seed) {
   if (random.chance(1, 2)) plan.clock = milliseconds(random.chance(1, 2) ? 300 : 1500);
   if (random.chance(1, 2)) plan.snapshot = milliseconds(500);
   if (random.chance(1, 2)) plan.home = milliseconds(500);
-  if (random.chance(1, 3)) plan.home_support = seconds(2);
 }
 
 TaskFaults::TaskFaults(World& world, Network& network, TaskCluster& cluster,
@@ -99,7 +98,6 @@ void TaskFaults::begin() {
   times_.repeat(plan_.clone, [this] { clone_agent(); });
   times_.repeat(plan_.restore, [this] { back_up_and_restore(); });
   times_.repeat(plan_.home, [this] { disturb_home(); });
-  times_.repeat(plan_.home_support, [this] { toggle_home_support(any_agent()); });
   plan_step_crash();
   repair();
 }
@@ -313,14 +311,9 @@ void TaskFaults::limit_snapshots(SimMaster& master) {
 
 void TaskFaults::upgrade() {
   SimMaster& master = any_master();
-  SimAgent& agent = any_agent();
-  if (master.is_old && world_.random().chance(1, 2)) {
-    coverage_.count("a master was upgraded");
-    cluster_.upgrade(master);
-  } else if (agent.is_old) {
-    coverage_.count("an agent was upgraded");
-    cluster_.upgrade(agent);
-  }
+  if (!master.is_old || world_.random().chance(1, 2)) return;
+  coverage_.count("a master was upgraded");
+  cluster_.upgrade(master);
 }
 
 void TaskFaults::strike() {

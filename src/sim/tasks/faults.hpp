@@ -31,15 +31,14 @@ struct TaskFaultPlan {
   // Several things happen at once: an agent is cut off until it counts as unreachable or shortly
   // before, and meanwhile its framework, its disk and the leading master have problems too.
   Duration strike{};
-  Duration outage{};        // A framework fails over while an agent with its tasks is unreachable.
-  Duration clock{};         // A wall clock jumps.
-  Duration snapshot{};      // A master's disk fails in the middle of a snapshot.
-  Duration upgrade{};       // A master or an agent of the earlier version is upgraded.
-  Duration blackout{};      // All agents are cut off from all masters, or from the leader.
-  Duration clone{};         // A second machine runs a copy of an agent's directory for a while.
-  Duration restore{};       // Happens once: the masters are backed up, and later restored.
-  Duration home{};          // A follower with agents has a `HomeFault`, one at a time.
-  Duration home_support{};  // An agent restarts without the support for homes, or with it again.
+  Duration outage{};    // A framework fails over while an agent with its tasks is unreachable.
+  Duration clock{};     // A wall clock jumps.
+  Duration snapshot{};  // A master's disk fails in the middle of a snapshot.
+  Duration upgrade{};   // A master of the previous release is upgraded.
+  Duration blackout{};  // All agents are cut off from all masters, or from the leader.
+  Duration clone{};     // A second machine runs a copy of an agent's directory for a while.
+  Duration restore{};   // Happens once: the masters are backed up, and later restored.
+  Duration home{};      // A follower with agents has a `HomeFault`, one at a time.
   // Crashes any process between two events: once within this number of steps; 0: never.
   std::uint64_t crash_steps = 0;
   std::uint64_t crashes_max = ~std::uint64_t{0};  // The crashes end after this many.
@@ -99,7 +98,6 @@ class TaskFaults {
   void back_up_and_restore();
   // faults_homes.cpp
   void disturb_home();
-  void toggle_home_support(SimAgent&);
   void count_homes();
 
   World& world_;

@@ -24,12 +24,6 @@ void TaskFaults::disturb_home() {
   world_.after(time, [this, home] { start(*home); });
 }
 
-void TaskFaults::toggle_home_support(SimAgent& agent) {
-  if (!agent.is_up) return;
-  agent.uses_homes = !agent.uses_homes;
-  crash(agent);
-}
-
 void TaskFaults::count_homes() {
   for (const SimAgent& agent : cluster_.agents()) {
     const SimMaster* home = home_of(cluster_, agent);
@@ -40,9 +34,7 @@ void TaskFaults::count_homes() {
     const Registration last = std::exchange(registrations_[agent.process.id], now);
     if (last.home == home && last.term == now.term) continue;
     const SimMaster* leader = cluster_.leader();
-    if (agent.is_old || !agent.uses_homes) {
-      coverage_.count("an agent without homes registered");
-    } else if (leader != nullptr && leader != home && leader->core->term() == now.term) {
+    if (leader != nullptr && leader != home && leader->core->term() == now.term) {
       coverage_.count("an agent had a follower as its home");
     }
     if (last.connections != now.connections) continue;

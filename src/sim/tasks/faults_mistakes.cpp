@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <memory>
 
-#include "api/model/format.hpp"
 #include "sim/tasks/faults.hpp"
 
 namespace cluster::sim {
@@ -42,8 +41,7 @@ void TaskFaults::blackout() {
 void TaskFaults::clone_agent() {
   const SimMaster* leader = cluster_.leader();
   const SimAgent& original = any_agent();
-  if (leader == nullptr || original.is_old) return;
-  if (leader->registry->state().format() < registry::format_of_agent_holders) return;
+  if (leader == nullptr) return;
   coverage_.count("an agent was cloned");
   SimAgent& clone = cluster_.clone(original);
   world_.after(between(world_.random(), milliseconds(500), seconds(8)), [this, &clone] {
@@ -56,7 +54,6 @@ void TaskFaults::clone_agent() {
 void TaskFaults::back_up_and_restore() {
   const SimMaster* leader = cluster_.leader();
   if (has_backup_ || leader == nullptr) return;
-  if (leader->registry->state().format() < registry::format_of_resumption) return;
   has_backup_ = true;
   const auto backup = std::make_shared<MastersBackup>(cluster_.back_up());
   world_.after(between(world_.random(), plan_.restore / 4, plan_.restore * 2), [this, backup] {

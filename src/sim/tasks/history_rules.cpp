@@ -1,6 +1,5 @@
 #include "sim/tasks/history_rules.hpp"
 
-#include "api/model/format.hpp"
 #include "api/model/task_ends.hpp"
 #include "master/state/event_rules.hpp"
 
@@ -10,9 +9,6 @@ std::string HistoryRules::problem_of(const std::vector<ClusterEvent>& events,
                                      const ClusterState& state) {
   using Kind = ClusterEvent::Kind;
   const std::uint64_t late_failures = count_late_failures(events, state);
-  if (state.format() < registry::format_of_events) {
-    return state.events().empty() ? "" : "there are events that older masters cannot read";
-  }
   expected_["task_failed"] += late_failures;
   bool has_news = late_failures > 0;
   const auto expect = [&](const char* kind) {

@@ -3,8 +3,6 @@
 #include <utility>
 #include <vector>
 
-#include "api/model/format.hpp"
-
 namespace cluster::sim {
 namespace {
 
@@ -73,7 +71,7 @@ void TaskJobs::act_on(const ClusterState& state, WallTime now) {
   if (state.find(batch) == nullptr) {
     propose(SubmitJob{.job = batch_spec(is_sharing_), .at = now});
   }
-  if (pipeline_ && state.format() >= registry::format_of_conditions) act_on_pipeline(state, now);
+  if (pipeline_) act_on_pipeline(state, now);
   const JobRecord* running = state.find(service);
   if (running == nullptr) {
     return propose(SubmitJob{.job = service_spec(is_sharing_), .at = now});
@@ -86,16 +84,14 @@ void TaskJobs::act_on(const ClusterState& state, WallTime now) {
 void TaskJobs::act_on_pipeline(const ClusterState& state, WallTime now) {
   const JobRecord* job = state.find(pipeline_->id);
   if (job == nullptr) return propose(SubmitJob{.job = *pipeline_, .at = now});
-  const bool can_change = state.format() >= registry::format_of_batch_changes;
-  if (can_change && job->state == JobState::active) change_pace(*job);
+  if (job->state == JobState::active) change_pace(*job);
   if (!is_terminal(job->state) || job->state == JobState::succeeded || is_stopped_) return;
   const std::vector<StageSpec>& stages = job->spec.stages;
   const std::string stage =
       world_.random().chance(1, 2) ? "" : stages[world_.random().below(stages.size())].name;
   cluster_.checker().batches().on_retry(*job, stage);
   retries_ += 1;
-  if (can_change && world_.random().chance(2, 3))
-    return propose(any_rerun(world_.random(), *job, stage, now));
+  if (world_.random().chance(2, 3)) return propose(any_rerun(world_.random(), *job, stage, now));
   propose(RetryJob{.job = pipeline_->id, .stage = stage, .at = now});
 }
 
@@ -120,7 +116,7 @@ std::string TaskJobs::check() {
   std::vector<std::pair<JobId, JobState>> all = {{batch, JobState::succeeded},
                                                  {service, JobState::stopped}};
   if (is_sharing_) all.emplace_back(filler, JobState::succeeded);
-  if (pipeline_ && master->registry->state().format() >= registry::format_of_conditions) {
+  if (pipeline_) {
     const JobRecord* job = master->registry->state().find(pipeline_->id);
     if (job == nullptr || !is_terminal(job->state)) return "the batch with conditions goes on";
   }

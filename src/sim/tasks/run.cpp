@@ -74,7 +74,7 @@ TaskRunPlan plan_of_tasks(std::uint64_t seed) {
   used.priority = 1;
   for (std::string& need : needs_of(used)) plan.cluster.features.push_back({std::move(need)});
   plan.cluster.plan = tasks_of(seed, random.chance(1, 2));
-  plan.cluster.format = static_cast<std::uint32_t>(one_of(random, {0, 0, 0, 4, 4}));
+  plan.cluster.format = one_of(random, {0, 0, 0, 1, 1}) == 0 ? 0 : registry::format_oldest_served;
   plan.cluster.offer_timeout = milliseconds(one_of(random, {0, 0, 400}));
   if (random.chance(1, 3)) plan.cluster.snapshots = {.after_entries = 20, .keep_bytes = 500};
   plan.frameworks.frameworks = one_of(random, {1, 2});
@@ -133,9 +133,8 @@ TaskRunPlan harder_plan_of_tasks(std::uint64_t seed) {
     plan.fault_time = seconds(8);  // It takes a while until an agent counts as unreachable.
   }
   if (random.chance(1, 3)) {
-    plan.cluster.old_format = registry::format_first;
+    plan.cluster.begins_old = true;
     plan.cluster.format = 0;
-    plan.is_sharing = false;  // Earlier versions know no roles of jobs.
     plan.faults.upgrade = milliseconds(300);
   }
   if (plan.faults.snapshot != Duration{}) plan.cluster.snapshots.after_entries = 20;
@@ -152,7 +151,7 @@ void expect_survival(TaskRunPlan& plan) {
 
 // Some of the later seeds also mislead the masters.
 TaskRunPlan with_mistakes(TaskRunPlan plan, std::uint64_t seed) {
-  const bool is_current = plan.cluster.format == 0 && plan.cluster.old_format == 0;
+  const bool is_current = plan.cluster.format == 0 && !plan.cluster.begins_old;
   if (seed < harder_seeds || !is_current) return plan;
   TaskFaultPlan& faults = plan.faults;
   switch (Random(seed ^ 0x3157).below(6)) {
@@ -160,7 +159,7 @@ TaskRunPlan with_mistakes(TaskRunPlan plan, std::uint64_t seed) {
       faults = {
           .master_crash = faults.master_crash * 5, .clock = faults.clock, .blackout = seconds(1)};
       expect_survival(plan);
-      plan.cluster.uses_homes = seed % 3 != 0;  // Without homes, the leader must hand over.
+      plan.cluster.takes_uplinks = seed % 3 != 0;  // Without homes, the leader must hand over.
       break;
     case 1:
       faults.blackout = seconds(1);

@@ -72,7 +72,7 @@ TaskPlan ServiceUsers::plan(const TaskKey& key, const Bytes&) {
 
 void ServiceUsers::act() {
   SimMaster* master = cluster_.leader();
-  if (master != nullptr && master->registry->state().format() >= 8) {
+  if (master != nullptr) {
     const ClusterState& state = master->registry->state();
     for (const char* name : names) act_on(state, name, master->host->wall_now());
   }

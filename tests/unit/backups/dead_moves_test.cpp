@@ -8,7 +8,6 @@ namespace {
 
 TEST_CASE_METHOD(planner::PlannerWorld,
                  "the copy of a dead move stays until its volume is restored", "[backups]") {
-  apply(RaiseFormat{format_of_volume_backups, "test"});
   for (const char* agent : {"a", "b"}) add(agent);
   const std::string volume = "db.0.data";
   master::VolumeReports inventory;

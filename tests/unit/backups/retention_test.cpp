@@ -24,7 +24,6 @@ struct RetentionWorld : planner::PlannerWorld {
   using State = VolumeBackupState;
 
   RetentionWorld() {
-    apply(RaiseFormat{format_of_backup_states, "test"});
     for (const char* agent : {"a", "b", "c"}) add(agent);
     send_reports();
   }
@@ -294,20 +293,6 @@ TEST_CASE_METHOD(RetentionWorld, "a bucket without deletions leaves a bounded li
 
   CHECK(shown().leftovers.size() == 20);
   CHECK(shown().leftovers.back() == VolumeBackupLeftover{"s3://b/49", 0, true});
-}
-
-TEST_CASE_METHOD(RetentionWorld, "a history has no new field while older masters read it",
-                 "[backups]") {
-  take(1, "b");
-  take(2, "b");
-  restore(1);
-  take(3, "b");
-  kept_with(1);
-
-  fit_format(history, planner::PlannerWorld().state);
-
-  for (const char* field : {"notes", "state", "bypassed_by", "is_superseded"})
-    CHECK(to_json(history).find(field) == std::string::npos);
 }
 
 TEST_CASE_METHOD(RetentionWorld, "no series of faults costs the newest sound backup", "[backups]") {

@@ -17,7 +17,6 @@ constexpr Duration hourly = std::chrono::hours(1);
 
 struct BackupWorld : planner::PlannerWorld {
   BackupWorld() {
-    apply(RaiseFormat{format_of_volume_backups, "test"});
     for (const char* agent : {"a", "b", "c"}) {
       add(agent);
       VolumeReport report{.stores_backups = true};

@@ -10,8 +10,6 @@ namespace cluster::planner {
 namespace {
 
 struct CostWorld : PlannerWorld {
-  CostWorld() { apply(RaiseFormat{11, "test"}); }
-
   void add_subnet(const std::string& id, const AgentNetwork& network) {
     AgentRecord agent;
     agent.id = AgentId(id);

@@ -52,7 +52,6 @@ MasterCall schedule_of(const char* hostname, std::int64_t begins, std::int64_t l
 TEST_CASE("a maintenance schedule concerns all agents of a machine, and replaces the last one",
           "[gateway][operator]") {
   Machines world;
-  world.apply(RaiseFormat{.format = 8});
   REQUIRE(world.maintain(schedule_of("HOST", 2'000'000'000, 1'000'000'000)).empty());
   const MaintenanceWindow expected{WallTime(std::chrono::seconds(2)),
                                    WallTime(std::chrono::seconds(3))};
@@ -67,7 +66,6 @@ TEST_CASE("a maintenance schedule concerns all agents of a machine, and replaces
 
 TEST_CASE("either address of an agent selects it for maintenance", "[gateway][operator]") {
   Machines world;
-  world.apply(RaiseFormat{.format = 8});
   AgentRecord agent = *world.state.find(AgentId("a"));
   agent.id = AgentId("c");
   agent.endpoint.host = "10.7.0.1";

@@ -19,7 +19,6 @@ using namespace std::chrono_literals;
 class Served : public ToolWorld {
  public:
   Served() {
-    apply(RaiseFormat{.format = 8});  // Agents have attributes since then.
     begun.agent = agent("a", "cpus:4;mem:1000;ports:[31000-32000]");
     begun.framework = framework();
     launch(master::test::task_spec("t"));
@@ -243,16 +242,6 @@ TEST_CASE("a framework keeps the ended tasks of a role that the cluster has forg
   const ClusterIndex cluster(view);
   REQUIRE(cluster.frameworks().size() == 1);
   CHECK(cluster.frameworks()[0].completed.size() == 1);
-}
-
-TEST_CASE("agents are listed once their addresses are known", "[gateway][operator]") {
-  ToolWorld world;
-  world.agent("a", "cpus:4");
-  const operators::View early{.state = world.state.view(), .live = world.core->view(world.at)};
-  CHECK(JsonTree(slaves_page(ClusterIndex(early), {}))["slaves"].size() == 0);
-  world.apply(RaiseFormat{.format = 8});
-  const operators::View later{.state = world.state.view(), .live = world.core->view(world.at)};
-  CHECK(JsonTree(slaves_page(ClusterIndex(later), {}))["slaves"].size() == 1);
 }
 
 }  // namespace cluster::gateway::test

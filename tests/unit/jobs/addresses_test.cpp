@@ -9,7 +9,7 @@ namespace cluster::jobs {
 namespace {
 
 struct AddressWorld : JobWorld {
-  explicit AddressWorld(std::uint32_t format = 10) { apply(RaiseFormat{format, "test"}); }
+  explicit AddressWorld(std::uint32_t format = registry::format_oldest_served) : JobWorld(format) {}
 
   // The range has two subnets. Returns the granted one.
   std::string join(const std::string& id, const std::string& wanted = "10.112.1.0/24") {

@@ -10,7 +10,6 @@ using std::chrono::seconds;
 
 struct BackfillWorld : JobWorld {
   BackfillWorld() {
-    apply(RaiseFormat{8, "test"});
     add_agent("a", "cpus:4");
     set_free("a", amount("cpus:4"), all_needs());
   }

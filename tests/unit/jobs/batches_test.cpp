@@ -11,7 +11,6 @@ using Catch::Contains;
 
 struct GraphWorld : JobWorld {
   GraphWorld() {
-    apply(RaiseFormat{.format = 9, .by = "test"});
     add_agent("a1", "cpus:1000;mem:100000");
     lead();
     set_free("a1", amount("cpus:1000;mem:100000"), all_needs());

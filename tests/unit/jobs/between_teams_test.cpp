@@ -9,7 +9,6 @@ namespace {
 
 struct TwoTeamWorld : EvictionWorld {
   TwoTeamWorld() {
-    apply(RaiseFormat{12, "test"});
     for (const char* name : {"shop", "lab"}) set_team(name);
     add("a", "cpus:4;ports:[31000-31999]");
   }

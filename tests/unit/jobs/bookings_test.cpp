@@ -15,7 +15,6 @@ using Agents = std::vector<std::string>;
 
 struct BookingWorld : JobWorld {
   BookingWorld() {
-    apply(RaiseFormat{8, "test"});
     for (const char* agent : {"a", "b", "c"}) {
       add_agent(agent, "cpus:4");
       set_free(agent, amount("cpus:4"), all_needs());

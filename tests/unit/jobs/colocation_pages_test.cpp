@@ -17,8 +17,7 @@ TaskSettings paged_member(const std::string& group, const std::string& volume = 
 }
 
 struct PagedWorld : JobWorld {
-  explicit PagedWorld(std::uint32_t format = 11) {
-    apply(RaiseFormat{.format = format});
+  PagedWorld() {
     for (const char* agent : {"a", "b"}) add_agent(agent, all_of_agent);
   }
   void record(const TaskSettings& settings, const char* agent) {
@@ -36,22 +35,6 @@ struct PagedWorld : JobWorld {
 };
 
 }  // namespace
-
-TEST_CASE("groups share one document until all masters read pages", "[jobs][pages]") {
-  PagedWorld world(10);
-  world.fill("old");
-  REQUIRE(world.pages.all().size() == 1);
-  CHECK_THAT(to_json(*world.pages.all().front()),
-             !Catch::Contains("turn") && !Catch::Contains("page"));
-
-  world.apply(RaiseFormat{.format = 11});
-  world.fill("new");
-
-  CHECK(world.pages.merged().groups.size() == 200);
-  CHECK(world.agent_of("old7") == "a");
-  CHECK(record_group_home(world.state, paged_member("next"), AgentId("b")).value().value.size() <
-        400);
-}
 
 TEST_CASE_METHOD(PagedWorld, "overlapping proposals never give a group two agents",
                  "[jobs][pages]") {

@@ -104,12 +104,11 @@ TEST_CASE("a lost piece runs again at once, and its loss is no failure", "[sched
 }
 
 TEST_CASE("a piece that is lost again and again fails its job", "[scheduler][jobs]") {
-  // Masters of an earlier version have no limit, and all masters must compute the same result.
-  const std::uint32_t format = GENERATE(4u, 8u);
+  // Entries of the first format have no limit.
+  const std::uint32_t format = GENERATE(4u, 8u, 12u);
   const std::uint32_t attempts = GENERATE(1u, 7u);
   const std::uint32_t allowed = std::max(attempts, 5u);
-  JobWorld world;
-  world.apply(RaiseFormat{format, "test"});
+  JobWorld world(format);
   world.add_agent("a1", all_of_agent);
   StageSpec stage = stage_of("main", 1);
   stage.attempts_max = attempts;
@@ -131,7 +130,6 @@ TEST_CASE("a piece that is lost again and again fails its job", "[scheduler][job
 TEST_CASE("a task with at_most_once is launched again only if it never ran", "[scheduler][jobs]") {
   const bool is_lost = GENERATE(true, false);
   JobWorld world;
-  world.apply(RaiseFormat{10, "test"});
   world.add_agent("a1", all_of_agent);
   StageSpec stage = stage_of("main", 1);
   stage.attempts_max = 1;
@@ -152,7 +150,6 @@ TEST_CASE("a task with at_most_once is launched again only if it never ran", "[s
 
 TEST_CASE("a task that others took the machine's memory from has not failed", "[scheduler][jobs]") {
   JobWorld world;
-  world.apply(RaiseFormat{8, "test"});
   world.add_agent("a1", all_of_agent);
   world.submit(job_of("j", JobKind::batch, {stage_of("main", 1)}));
   world.offer("a1", all_of_agent);
@@ -167,7 +164,6 @@ TEST_CASE("a task that others took the machine's memory from has not failed", "[
 
 TEST_CASE("launches that fail because of the agent never fail a job", "[scheduler][jobs]") {
   JobWorld world;
-  world.apply(RaiseFormat{8, "test"});
   world.add_agent("a1", all_of_agent);
   world.submit(job_of("j", JobKind::batch, {stage_of("main", 1)}));
   for (int launch = 1; launch <= 50; ++launch) {

@@ -15,8 +15,6 @@ inline JobSpec job_in(const std::string& id, std::uint32_t instances, TaskClass 
 }
 
 struct EvictionWorld : JobWorld {
-  EvictionWorld() { apply(RaiseFormat{8, "test"}); }
-
   // Launches what has found a place, and ends what has to make room.
   std::vector<std::string> go_on() {
     std::vector<std::string> evicted;

@@ -14,8 +14,7 @@ StageSpec gang_stage(std::uint32_t members = 3, std::string_view need = "cpus:2"
 }
 
 struct GangWorld : JobWorld {
-  explicit GangWorld(std::uint32_t format = 10) {
-    apply(RaiseFormat{format, "test"});
+  explicit GangWorld(std::uint32_t format = registry::format_oldest_served) : JobWorld(format) {
     for (const char* agent : {"a", "b", "c"}) add_agent(agent, machine);
     free_all();
   }
@@ -173,7 +172,7 @@ TEST_CASE("a new leader restarts a gang that was launched in part", "[jobs][gang
   CHECK(world.obey_kills().empty());
 }
 
-TEST_CASE("members restart alone until all masters are upgraded", "[jobs][gangs]") {
+TEST_CASE("members restart alone before format 10", "[jobs][gangs]") {
   GangWorld world(9);
   world.run("g", gang_stage());
   world.end("g.m.0.1", TaskState::lost);
@@ -216,7 +215,7 @@ TEST_CASE("a role gets its guarantee, and no more, where room is held", "[jobs][
 }
 
 TEST_CASE("the success of rank 0 ends a gang, however the others end", "[jobs][gangs]") {
-  GangWorld world(11);
+  GangWorld world;
   StageSpec stage = gang_stage();
   stage.settings.ends_with_rank_0 = true;
   if (GENERATE(false, true)) stage.settings.array = "1-3";
@@ -247,7 +246,7 @@ TEST_CASE("the success of rank 0 ends a gang, however the others end", "[jobs][g
 }
 
 TEST_CASE("a gang that ends with rank 0 restarts after an earlier failure", "[jobs][gangs]") {
-  GangWorld world(11);
+  GangWorld world;
   StageSpec stage = gang_stage();
   stage.settings.ends_with_rank_0 = true;
   stage.attempts_max = 2;
@@ -263,7 +262,6 @@ TEST_CASE("a gang that ends with rank 0 restarts after an earlier failure", "[jo
 TEST_CASE("ends_with_rank_0 needs the gang of a batch, and format 11", "[jobs][gangs]") {
   StageSpec stage = gang_stage();
   stage.settings.ends_with_rank_0 = true;
-  CHECK(format_for(job_of("g", JobKind::batch, {stage})) == 11);
   CHECK_THAT(problem_of(job_of("g", JobKind::service, {stage})), Contains("only for kind"));
 
   GangWorld world(10);

@@ -81,7 +81,6 @@ struct GraphModel {
 class ModelledGraph : JobWorld {
  public:
   explicit ModelledGraph(std::uint64_t seed) : dice_(seed) {
-    apply(RaiseFormat{.format = 12, .by = "test"});
     add_agent("a1", "cpus:1000;mem:100000");
     lead();
     set_free("a1", amount("cpus:1000;mem:100000"), all_needs());

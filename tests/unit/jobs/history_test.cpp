@@ -7,8 +7,7 @@ namespace cluster::jobs {
 namespace {
 
 struct HistoryWorld : JobWorld {
-  explicit HistoryWorld(std::uint32_t format) {
-    apply(RaiseFormat{format, "test"});
+  explicit HistoryWorld(std::uint32_t format) : JobWorld(format) {
     store(job_history_document, "2");
     for (const char* name : {"weekly", "often"}) store(document_of_schedule(name), "{}");
   }
@@ -54,7 +53,7 @@ TEST_CASE("a frequent schedule pushes out neither other jobs nor the latest runs
   CHECK_FALSE(world.has(weekly));
 }
 
-TEST_CASE("all jobs share one limit until all masters are upgraded", "[jobs][history]") {
+TEST_CASE("all jobs share one limit before format 10", "[jobs][history]") {
   HistoryWorld world(9);
   world.add_ended(HistoryWorld::run("weekly", 0));
   for (int i = 0; i < 1000; ++i) world.add_ended(HistoryWorld::run("often", i));

@@ -11,7 +11,6 @@ using Places = std::map<std::string, std::string>;  // The agents, by task.
 
 struct HomeWorld : JobWorld {
   HomeWorld() {
-    apply(RaiseFormat{.format = 8, .by = "test"});
     for (const char* agent : {"a1", "a2"}) add_agent(agent, all_of_agent);
   }
 
@@ -194,7 +193,6 @@ TEST_CASE("a task that changes its co-location group never starts without its da
 }
 
 TEST_CASE_METHOD(HomeWorld, "a group finds a volume that no agent has reported yet", "[jobs]") {
-  apply(RaiseFormat{.format = 10, .by = "test"});
   master::VolumeReports reports;
   for (const char* agent : {"a1", "a2"}) reports.set(AgentId(agent), "{}");
   volume_reports = &reports;
@@ -208,7 +206,6 @@ TEST_CASE_METHOD(HomeWorld, "a group finds a volume that no agent has reported y
 }
 
 TEST_CASE_METHOD(HomeWorld, "an instance gets no second copy of a shared volume", "[jobs]") {
-  apply(RaiseFormat{.format = 10, .by = "test"});
   master::VolumeReports reports;
   for (const char* agent : {"a1", "a2"}) reports.set(AgentId(agent), "{}");
   volume_reports = &reports;
@@ -231,7 +228,6 @@ TEST_CASE_METHOD(HomeWorld, "an instance gets no second copy of a shared volume"
 }
 
 TEST_CASE_METHOD(HomeWorld, "jobs without a group wait for the agent of their volume", "[jobs]") {
-  apply(RaiseFormat{.format = registry::format_of_colocation_pages, .by = "test"});
   master::VolumeReports reports;
   for (const char* agent : {"a1", "a2"}) reports.set(AgentId(agent), "{}");
   volume_reports = &reports;

@@ -103,7 +103,7 @@ TEST_CASE("a deleted team takes only its own history along, on a restarted maste
   CHECK(digest_with(false) == digest_with(true));
 }
 
-TEST_CASE("a workflow of thousands of jobs is kept once all masters are upgraded", "[lifetime]") {
+TEST_CASE("a workflow of thousands of jobs is kept from format 12", "[lifetime]") {
   const std::uint32_t format = GENERATE(11U, 12U);
   LifetimeWorld world({}, format);
   for (int i = 0; i < 2100; ++i) world.add("rule-" + std::to_string(i), "lab");

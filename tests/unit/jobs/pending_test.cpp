@@ -9,7 +9,6 @@ namespace cluster::jobs {
 TEST_CASE("the cost of a task does not depend on the number of inputs", "[jobs][pending]") {
   const auto cost_with = [](std::uint32_t inputs) {
     JobWorld world;
-    world.apply(RaiseFormat{9, "test"});
     world.add_agent("a", "cpus:500");
     StageSpec stage = stage_of("main", inputs);
     stage.settings.inputs.assign(inputs, std::string(50, 'x'));

@@ -38,8 +38,6 @@ JobSpec version_of(JobSpec job, const std::string& service, std::uint32_t versio
 
 // Offers everything that is free, and commits what is placed on it.
 struct PlacementWorld : JobWorld {
-  PlacementWorld() { apply(RaiseFormat{8, "test"}); }
-
   void add(const AgentRecord& agent) { apply(RegisterAgent{agent}); }
 
   void submit_version(JobSpec job) {
@@ -353,7 +351,6 @@ TEST_CASE("the rules of a gang hold when its tasks avoid the agents where they f
 
 TEST_CASE("the tasks of many stages go to the agents that suit each of them", "[jobs][placement]") {
   JobWorld world;
-  world.apply(RaiseFormat{.format = 9, .by = "test"});
   for (const std::string id : {"a1", "a2", "a3"}) world.add_agent(id, "cpus:200;mem:100000");
   world.lead();
   for (const std::string id : {"a1", "a2"}) world.set_free(id, amount("cpus:200;mem:100000"));

@@ -232,7 +232,6 @@ TEST_CASE("an instance that is given up has its time to stop", "[jobs]") {
 
 TEST_CASE("instances that a service gets later wait once", "[scheduler][jobs]") {
   JobWorld world;
-  world.apply(RaiseFormat{.format = 8, .by = "test"});
   world.submit(job_of("web", JobKind::service, {stage_of("main", 1)}));
   world.apply(SetInstances{.job = JobId("web"),
                            .ranges = {{.first = 0, .count = 3, .is_wanted = true}},
@@ -243,7 +242,6 @@ TEST_CASE("instances that a service gets later wait once", "[scheduler][jobs]") 
 TEST_CASE("an instance finds room that became free in a round that passed it over",
           "[scheduler][jobs]") {
   JobWorld world;
-  world.apply(RaiseFormat{.format = 8, .by = "test"});
   world.add_agent("a1", all_of_agent);
   world.add_agent("drained", all_of_agent);
   world.apply(SetService{

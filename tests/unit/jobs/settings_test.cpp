@@ -62,7 +62,6 @@ TEST_CASE("a stage names its executor by a stage of the same job", "[jobs][execu
 
 TEST_CASE_METHOD(JobWorld, "mem_burst does not bypass the memory limit of a role", "[jobs]") {
   const bool is_limited = GENERATE(false, true);
-  apply(RaiseFormat{.format = 10, .by = "test"});
   add_agent("a1", all_of_agent);
   if (is_limited) apply(SetQuota{.role = "team", .limit = {{"mem", Scalar::whole(64)}}});
   StageSpec stage = stage_of("main", 1, "cpus:1;mem:8");

@@ -22,7 +22,7 @@ class JobSimulation {
   // With reservations, another role has one of the agents for itself now and then.
   explicit JobSimulation(std::uint64_t seed, bool has_reservations = false)
       : random_(seed), has_reservations_(has_reservations) {
-    if (has_reservations) commit(RaiseFormat{8, "test"});
+    commit(state_.raise_to_served());
     commit(RegisterFramework{{.id = jobs_framework(), .name = "jobs"}});
     for (int i = 0; i < 4; ++i) {
       const AgentId id("a" + std::to_string(i));

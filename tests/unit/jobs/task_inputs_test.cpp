@@ -26,8 +26,7 @@ namespace cluster::jobs {
 namespace {
 
 struct InputWorld : JobWorld {
-  explicit InputWorld(std::uint32_t format = 10) {
-    apply(RaiseFormat{.format = format, .by = "test"});
+  explicit InputWorld(std::uint32_t format = registry::format_oldest_served) : JobWorld(format) {
     join("a1");
   }
   void join(const std::string& id) {
@@ -359,7 +358,7 @@ TEST_CASE("all tasks of a batch run the image that has started first", "[jobs][i
 }
 
 TEST_CASE("the clean-up of a stopped job never repeats its work", "[jobs][inputs]") {
-  InputWorld world(12);
+  InputWorld world;
   StageSpec clean = stage_of("clean", 1);
   clean.settings.when = StageCondition::ended;
   world.submit_chain({stage_of("work", 1), clean});
@@ -394,7 +393,7 @@ TEST_CASE("a removed sandbox repeats its task, or its whole gang", "[jobs][input
 }
 
 TEST_CASE("a member that was stopped after rank 0 has lost no outputs", "[jobs][inputs]") {
-  InputWorld world(11);
+  InputWorld world;
   std::vector<StageSpec> stages{stage_of("a", 2), stage_of("b", 1), stage_of("c", 1)};
   stages[0].settings.gang = stages[0].settings.ends_with_rank_0 = true;
   stages[0].settings.outputs = {"file"};
@@ -431,7 +430,7 @@ TEST_CASE("outputs that are always lost fail the job until it is retried", "[job
 
 TEST_CASE("other failed copies, and all before format 10, are failures", "[jobs][inputs]") {
   const bool is_old = GENERATE(false, true);
-  InputWorld world(is_old ? 9 : 10);
+  InputWorld world(is_old ? 9 : 12);
   world.submit_chain({stage_of("a", 1), stage_of("b", 1)});
   world.run();
 
@@ -517,7 +516,6 @@ TEST_CASE("uploads of ended jobs stay until their space is needed", "[jobs][inpu
 
 TEST_CASE("uploads of ended jobs give way within their team's share", "[jobs][inputs][shares]") {
   InputWorld world;
-  if (world.state.format() < 12) world.apply(RaiseFormat{12, "test"});
   world.apply(SetGrant{{.principal = "root", .rights = {"admin"}}});
   world.apply(documents::projects.write("blog", {.name = "blog", .role = "blog"}, 0));
   world.apply(documents::shares.write("blog", {.shares = {{"upload_mib", 1}}}, 0));

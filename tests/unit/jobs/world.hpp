@@ -36,7 +36,10 @@ inline JobSpec job_of(std::string id, JobKind kind, std::vector<StageSpec> stage
 }
 
 struct JobWorld {
-  JobWorld() {
+  // A leader raises the format first. Only tests of old entries ask for an earlier one.
+  explicit JobWorld(std::uint32_t format = registry::format_oldest_served) {
+    const bool is_served = format == registry::format_oldest_served;
+    apply(is_served ? state.raise_to_served() : RaiseFormat{format, "test"});
     apply(RegisterFramework{{.id = jobs_framework(), .name = "jobs"}});
     lead();
   }

@@ -26,7 +26,6 @@ class RightsWorld : public World {
   RightsWorld() {
     options.own_token = own_token;
     lead();
-    apply(RaiseFormat{.format = 8});
     grant("root", {"admin"});
     grant("alice", {"developer"}, "web");
   }
@@ -41,7 +40,6 @@ class RightsWorld : public World {
   }
 
   void enforce_host_right() {
-    apply(RaiseFormat{.format = 11});
     apply(SetDocument{registry::host_policy_document, Bytes("{}"), 0, {}, {}});
     apply_all();
   }
@@ -198,7 +196,6 @@ TEST_CASE("nobody takes over a framework of another role, or that of the masters
 TEST_CASE("the tasks of a project's framework use only that project's volumes",
           "[master][access]") {
   RightsWorld world;
-  world.apply(RaiseFormat{.format = 12});
   world.apply(documents::projects.write("blog", {.name = "blog", .role = "web"}, 0));
   const SessionId session = world.subscribe(alice_peer, "*", "", framework_id_in("blog"));
   world.register_agent(master_peer, "earlier");
@@ -316,9 +313,9 @@ TEST_CASE("only the right host leads into an unconfined executor", "[master][acc
   CHECK(world.proposals<LaunchTask>().size() == (is_confined ? 1 : 0));
 }
 
-TEST_CASE("no grant names the right host while a master may not know it", "[master][access]") {
-  RightsWorld world;
-  world.apply(RaiseFormat{.format = 10});
+TEST_CASE("no grant names the right host before format 11", "[master][access]") {
+  World world(10);
+  world.apply(SetGrant{{.principal = "root", .rights = {"admin"}}});
 
   world.apply(SetGrant{{.principal = "bob", .rights = {"host"}}});
 
@@ -355,7 +352,6 @@ TEST_CASE("with permissions only certificates of agents and masters register age
 TEST_CASE("the first grant ends the sessions that would not be accepted any more",
           "[master][access]") {
   World world;
-  world.apply(RaiseFormat{.format = 8});
   const SessionId agent = world.open(Lane::agent, alice_peer);
   world.agent_says(agent, world.description("a", "cpus:4;mem:1000"));
   const SessionId framework = world.open(Lane::scheduler, alice_peer);
@@ -449,7 +445,6 @@ TEST_CASE("the agent of a task may copy what earlier stages have left for it, an
 TEST_CASE("commands in tasks appear in the audit trail, with and without permissions",
           "[master][access]") {
   World world;
-  world.apply(RaiseFormat{.format = 8});
   const SessionId agent = world.agent("a");
   const auto run = [&](const char* name) {
     world.agent_says(agent, wire::AccessQuery{.id = 5,
@@ -483,7 +478,6 @@ TEST_CASE("commands in tasks appear in the audit trail, with and without permiss
 TEST_CASE("each change that an agent reports is audited without permissions too",
           "[master][audit]") {
   World world;
-  world.apply(RaiseFormat{.format = 8});
   const SessionId agent = world.agent("a");
   const wire::AccessQuery report{
       .id = 5, .caller = {.from = "10.0.0.7"}, .change = "remove volume v"};
@@ -499,7 +493,6 @@ TEST_CASE("each change that an agent reports is audited without permissions too"
 
 TEST_CASE("an agent's report is confirmed only when it is in the audit trail", "[master][audit]") {
   World world;
-  world.apply(RaiseFormat{.format = 8});
   const SessionId agent = world.agent("a");
 
   world.agent_says(agent, wire::AccessQuery{.id = 5, .change = "remove volume v"});
@@ -511,7 +504,6 @@ TEST_CASE("an agent's report is confirmed only when it is in the audit trail", "
 
 TEST_CASE("an agent that has asked is told when permissions begin and end", "[master][access]") {
   World world;
-  world.apply(RaiseFormat{.format = 8});
   const SessionId agent = world.agent("a");
   world.agent_says(agent, wire::AccessQuery{});
   CHECK(world.heard<wire::AccessVerdict>(agent) == std::vector<wire::AccessVerdict>{{}});

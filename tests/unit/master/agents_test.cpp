@@ -16,21 +16,41 @@ TEST_CASE("an agent hears that it is registered once that is committed", "[maste
   CHECK(registered[0].cluster == world.options.cluster);
 }
 
-TEST_CASE("a registration completes if the format is raised before its command is applied",
-          "[master][agents]") {
+TEST_CASE("an agent older than 1.1.0 is refused by name, and keeps its tasks", "[master][agents]") {
   World world;
-  if (GENERATE(false, true)) world.apply(RaiseFormat{.format = 8});
-  auto request = world.description("a", "cpus:4");
-  request.attributes = {{"rack", "a7"}};
-  request.reserved = {{{Holder{.role = "eng", .is_static = true}}, resources("cpus:2")}};
-  const SessionId agent = world.open(Lane::agent);
-  world.agent_says(agent, request);
-  world.apply(RaiseFormat{.format = 9});
-  world.apply_all();
-  CHECK(world.heard<wire::AgentRegistered>(agent).size() == 1);
-  CHECK(world.state.find(AgentId("a"))->attributes == request.attributes);
-  CHECK(world.state.find(AgentId("a"))->reservations == request.reserved);
-  CHECK(broken_invariant(world.core->parts()) == "");
+  world.running();
+  world.lead();
+  auto request = world.description("a", "cpus:4;mem:1000");
+  request.accepts_home = false;
+  request.tasks = {{FrameworkId("f"), World::status("t", TaskState::running, 1)}};
+  world.agent("b");  // Nobody is declared unreachable while most agents are silent.
+  const auto kinds = [&] {
+    std::vector<std::string> found;
+    const LiveView view = world.core->view(world.at);
+    if (const auto known = view.problems.find(request.agent); known != view.problems.end()) {
+      for (const wire::AgentProblem& problem : known->second) found.push_back(problem.kind);
+    }
+    return found;
+  };
+
+  for (int i = 0; i < 8; ++i) {
+    const SessionId session = world.open(Lane::agent);
+    world.agent_says(session, request);
+    const auto refused = world.heard<wire::AgentRefused>(session);
+    REQUIRE(refused.size() == 1);
+    CHECK(refused[0].error.code == Errc::unsupported);  // With `closed`, it would kill its tasks.
+    CHECK_THAT(refused[0].error.context, Catch::Contains("older than release 1.1.0"));
+    world.agent("b");
+    world.advance(std::chrono::seconds(5));
+    world.apply_all();
+  }
+  CHECK(world.state.find(request.agent)->state == AgentRecord::State::registered);
+  CHECK(kinds() == std::vector<std::string>{wire::problem_outdated});
+
+  const SessionId upgraded = world.agent("a", "cpus:4;mem:1000", request.tasks);
+  CHECK(world.heard<wire::KillAgentTask>(upgraded).empty());
+  CHECK(world.state.open_tasks() == 1);
+  CHECK(kinds().empty());
 }
 
 TEST_CASE("an agent that comes back unchanged is registered without a command",
@@ -266,7 +286,6 @@ TEST_CASE("a new leader acknowledges a running task only if its agent repeats th
 TEST_CASE("a registration keeps what operators have set, without a commit", "[master][agents]") {
   World world;
   const AgentId id("a");
-  world.apply(RaiseFormat{.format = 10, .by = "test"});
   world.running();
   const AgentRecord described = *world.state.find(id);
   world.apply(LabelAgent{.agent = id, .change = {.labels = {{"rack", "7"}}}});
@@ -285,7 +304,6 @@ TEST_CASE("a registration keeps what operators have set, without a commit", "[ma
 
 TEST_CASE("an agent with labels registers at a new leader", "[master][agents]") {
   World world;
-  world.apply(RaiseFormat{.format = 10, .by = "test"});
   world.running();
   world.apply(LabelAgent{.agent = AgentId("a"), .change = {.labels = {{"rack", "7"}}}});
   world.lead();
@@ -388,7 +406,6 @@ namespace {
 // A running task that may go on for ten minutes without its agent, which is lost.
 struct PatientWorld : World {
   PatientWorld() {
-    apply(RaiseFormat{.format = 8});
     agent_session = connect({});
     framework_session = framework("f", 24h);
     TaskSpec spec = task_spec("t");

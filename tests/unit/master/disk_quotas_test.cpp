@@ -8,10 +8,7 @@ namespace cluster::master::test {
 namespace {
 
 struct DiskQuotaWorld : World {
-  DiskQuotaWorld() {
-    apply(RaiseFormat{registry::format_of_teams});
-    apply(SetQuota{.role = "eng", .limit = {{"disk", Scalar::whole(10)}}});
-  }
+  DiskQuotaWorld() { apply(SetQuota{.role = "eng", .limit = {{"disk", Scalar::whole(10)}}}); }
   void enforce() {
     apply(SetDocument{.name = "disk-quota/eng", .value = Bytes(registry::disk_quota_within)});
   }

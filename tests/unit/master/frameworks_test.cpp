@@ -20,22 +20,6 @@ TEST_CASE("a framework is committed before it is subscribed, and is given an id"
   CHECK(second[0].framework == FrameworkId("framework-000002"));
 }
 
-TEST_CASE("a framework's info is stored if the format is raised while it subscribes",
-          "[master][frameworks]") {
-  World world;
-  if (GENERATE(false, true)) world.hang_up(world.framework("f"));
-  const SessionId session = world.open(Lane::scheduler);
-  world.scheduler_says(session, wire::Subscribe{.framework = FrameworkId("f"),
-                                                .name = "new name",
-                                                .failover_timeout = 1min,
-                                                .info = Bytes("info")});
-  world.apply(RaiseFormat{.format = 8});
-  world.apply_all();
-  CHECK(world.heard<wire::Subscribed>(session).size() == 1);
-  CHECK(world.state.find(FrameworkId("f"))->name == "new name");
-  CHECK(world.state.find(FrameworkId("f"))->info == Bytes("info"));
-}
-
 TEST_CASE("an id that was never given is no framework", "[master][frameworks]") {
   World world;
   const SessionId session = world.framework("framework-000009");

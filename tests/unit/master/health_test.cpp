@@ -213,7 +213,6 @@ TEST_CASE("one user's frameworks pause no agent, and others learn nothing about 
           "[master][health]") {
   World world;
   const SessionId agent = world.agent("a");
-  world.apply(RaiseFormat{registry::format_of_teams});
   const auto launch = [&](const std::string& id, const std::string& role) {
     const SessionId session = world.open(Lane::scheduler);
     world.scheduler_says(
@@ -291,7 +290,6 @@ TEST_CASE("an agent that registers anew after failed launches gets a task at onc
 TEST_CASE("an agent's row says so while the files of jobs are copied from it", "[master][health]") {
   World world;
   world.agent("a");
-  world.apply(RaiseFormat{registry::format_of_job_file_moves});
   const auto& moves = documents::job_file_moves;
 
   world.apply(moves.write("a", {.to = "b"}, 0));

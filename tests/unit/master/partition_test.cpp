@@ -12,7 +12,6 @@ namespace {
 struct Fleet : World {
   Fleet() {
     apply(BeginTerm{.term = 1, .leader = NodeId(1), .cluster = options.cluster});
-    apply(RaiseFormat{.format = 10});
     original = description("a", "cpus:4;mem:1000");
     original.boot = "boot-1";
     original.directory = "inode-1";
@@ -356,9 +355,8 @@ TEST_CASE("restored masters do not send a task that its agent has forgotten", "[
 TEST_CASE("clean shutdowns do not fail a batch, and its message names the exit code once",
           "[master][partition]") {
   const std::uint32_t format = GENERATE(9u, 10u);
-  World world;
-  world.apply(RaiseFormat{.format = format});
-  world.agent("a");
+  World world(format);
+  world.apply(RegisterAgent{{.id = AgentId("a"), .hostname = "a", .total = resources("cpus:4")}});
   world.apply(RegisterFramework{{.id = jobs_framework(), .name = "jobs"}});
   StageSpec stage{.name = "main"};
   stage.command.argv = {"true"};

@@ -120,7 +120,6 @@ void run_seed(std::uint64_t seed) {
   CAPTURE(seed);
   Random random(seed);
   World world;
-  if (random.chance(1, 2)) world.apply(RaiseFormat{.format = 8});
   ModelAgent agent;
   ModelFramework framework;
   for (int step = 0; step < 1500; ++step) {

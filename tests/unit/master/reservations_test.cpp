@@ -14,10 +14,7 @@ const Holders eng{{.role = "eng"}};
 
 class Reserving : public World {
  public:
-  Reserving() {
-    apply(RaiseFormat{.format = 9, .by = "test"});
-    its_agent = register_agent();
-  }
+  Reserving() { its_agent = register_agent(); }
 
   SessionId register_agent() {
     const SessionId session = open(Lane::agent);

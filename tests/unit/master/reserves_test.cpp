@@ -9,7 +9,6 @@ namespace {
 class ReservedWorld : public World {
  public:
   ReservedWorld() {
-    apply(RaiseFormat{.format = 9});
     agent("a");  // cpus:4;mem:1000
   }
   static Reservation reservation(const char* role, std::string_view what) {

@@ -1,4 +1,4 @@
-// Tests how tasks get secrets, and what masters store of agents and frameworks since format 8.
+// Tests how tasks get secrets, and what masters store of agents and frameworks.
 #include "tests/unit/master/world.hpp"
 
 namespace cluster::master::test {
@@ -20,7 +20,6 @@ class SecretWorld : public World {
   SecretWorld() {
     options.secrets = std::make_shared<OpenBox>();
     lead();
-    apply(RaiseFormat{.format = 8});
     store("token", "hunter2");
   }
   void store(const char* name, const char* value) {
@@ -117,8 +116,7 @@ TEST_CASE("a task whose secret is removed before its agent knows it is dropped",
   CHECK(updates[0].status.reason == "no_secret");
 }
 
-TEST_CASE("what agents and frameworks say of themselves is stored once the state can hold it",
-          "[master][format]") {
+TEST_CASE("what agents and frameworks say of themselves is stored", "[master][format]") {
   World world;
   const SessionId agent = world.open(Lane::agent);
   auto request = world.description("a", "cpus:4;mem:1000");
@@ -132,19 +130,13 @@ TEST_CASE("what agents and frameworks say of themselves is stored once the state
   world.apply_all();
   CHECK(world.heard<wire::AgentRegistered>(agent).size() == 1);
   CHECK(world.heard<wire::Subscribed>(framework).size() == 1);
-  CHECK(world.offers(framework).at(0).attributes == request.attributes);
-  CHECK(world.state.find(AgentId("a"))->attributes.empty());
-
-  world.apply(RaiseFormat{.format = 8});
-  world.apply_all();
   CHECK(world.state.find(AgentId("a"))->attributes == request.attributes);
   CHECK(world.state.find(FrameworkId("f"))->info == Bytes("info"));
   CHECK(world.is_open(agent));
   CHECK(world.offers(framework).at(0).attributes == request.attributes);
 }
 
-TEST_CASE("a framework gets the data of a last status before the state's format can hold it",
-          "[master][format]") {
+TEST_CASE("a framework gets the data of a last status", "[master][format]") {
   World world;
   world.lead();
   auto [agent, framework] = world.running();
@@ -152,7 +144,6 @@ TEST_CASE("a framework gets the data of a last status before the state's format 
   status.data = Bytes("result");
   world.agent_says(agent, wire::AgentUpdate{FrameworkId("f"), status});
   world.apply_all();
-  REQUIRE(world.state.format() == 4);
   const auto updates = world.heard<wire::Update>(framework);
   REQUIRE(updates.size() == 1);
   CHECK(updates[0].status.data == Bytes("result"));
@@ -163,7 +154,6 @@ TEST_CASE("a task has not finished if the data of its last status cannot be deli
   World world;
   world.options.limits.status_data_max = 4;
   world.lead();
-  world.apply(RaiseFormat{.format = 8});
   auto [agent, framework] = world.running();
   const std::string data = GENERATE("four", "fives");
   TaskStatus status = World::status("t", TaskState::finished, 2);
@@ -181,7 +171,6 @@ TEST_CASE("the largest data that an executor may report reaches the framework",
           "[master][limits]") {
   World world;
   world.lead();
-  world.apply(RaiseFormat{.format = 8});
   auto [agent, framework] = world.running();
   TaskStatus status = World::status("t", TaskState::finished, 2);
   status.data = Bytes(std::string(960 << 10, 'r'));

@@ -17,7 +17,7 @@ struct BatchingLeader {
   static constexpr std::size_t entry_limit = 1U << 20;
 
   void propose(ClusterCommand command, Proposals::Done done = {}) {
-    if (!batcher.take(command, done, format)) proposals.add(encode(command), done);
+    if (!batcher.take(command, done)) proposals.add(encode(command), done);
   }
   void launch(const TaskRecord& task) {
     propose(LaunchTask{task}, [this, index = task.job->index](const Result<void>& result) {
@@ -42,7 +42,6 @@ struct BatchingLeader {
     }
   }
 
-  std::uint32_t format = registry::format_of_task_batches;
   std::string entries;
   std::map<std::uint32_t, std::string> results;
   Proposals::Appended on_appended;
@@ -70,14 +69,6 @@ TEST_CASE("batches of tasks keep the order of the proposals", "[master][task_bat
   leader.launch(arrays::array_task(5));
   leader.propose(arrays::end_of(arrays::key("framework", "t"), TaskState::finished));
   CHECK(leader.flush() == "L2 other L1 E2 L1 other ");
-}
-
-TEST_CASE("no batch is proposed while a master cannot read it", "[master][task_batches]") {
-  BatchingLeader leader;
-  leader.format = 10;
-  leader.launch(arrays::array_task(0));
-  leader.propose(end_of_array_task(1));
-  CHECK(leader.flush() == "other other ");
 }
 
 TEST_CASE("each launch of a batch gets its own result", "[master][task_batches]") {

@@ -12,7 +12,6 @@ struct LabOfferWorld : World {
   LabOfferWorld() {
     options.agent_timeout = 1h;
     lead();
-    apply(RaiseFormat{.format = 12});
     agent("a", "cpus:4;mem:1000;ports:[31000-32000]");
     SessionPeer peer;
     peer.caller.name = "lena";

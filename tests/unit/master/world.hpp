@@ -31,7 +31,11 @@ inline TaskSpec task_spec(std::string id, std::string_view what = "cpus:1;mem:10
 
 class World {
  public:
-  World() {
+  // A leader raises the format first. Only tests of old entries ask for an earlier one.
+  explicit World(std::uint32_t format = registry::format_oldest_served) {
+    position = position.next();
+    const bool is_served = format == registry::format_oldest_served;
+    state.apply(position, is_served ? state.raise_to_served() : RaiseFormat{format, "test"});
     options.self = NodeId(1);
     options.cluster = ClusterUid(77);
     options.members = {{NodeId(1), {"127.0.0.1", 5001}}, {NodeId(2), {"127.0.0.1", 5002}}};
@@ -151,7 +155,8 @@ class World {
             .hostname = "host",
             .endpoint = {"127.0.0.1", 6000},
             .total = resources(total),
-            .isolation = "none"};
+            .isolation = "none",
+            .accepts_home = true};
   }
   SessionId agent(std::string id, std::string_view total = "cpus:4;mem:1000",
                   std::vector<wire::AgentTask> tasks = {}) {

@@ -256,7 +256,8 @@ class PlayedAgent final : public runtime::SessionHandler {
                                        .hostname = "host",
                                        .endpoint = {"127.0.0.1", 6000},
                                        .total = *Resources::parse("cpus:4;mem:1000"),
-                                       .isolation = "none"};
+                                       .isolation = "none",
+                                       .accepts_home = true};
     for (const auto& [key, status] : ended_) request.tasks.push_back({key.framework, status});
     send(request);
   }
@@ -547,13 +548,19 @@ TEST_CASE("a leader that is fenced sends everyone to the next one, where work go
       ask(three.outside.host(), three.of(next).endpoint, wire::GetAgents{}).is<wire::AgentRows>());
 }
 
+TEST_CASE("a leader raises the first format before it serves", "[node][master]") {
+  Three three;
+
+  const int leader = three.diary.leader();
+
+  CHECK(three.of(leader).format() == registry::format_oldest_served);
+}
+
 TEST_CASE("a home answers its agents on one connection, whichever master leads", "[node][mirror]") {
   Three three;
   int leader = three.diary.leader();
   const int number = leader % 3 + 1;
   Member& home = three.of(number);
-  while (home.format() < registry::format_of_mirrors)
-    three.of(leader).propose(RaiseFormat{.format = registry::format_of_mirrors});
   admin::Client client(three.outside.host(), three.endpoints);
   client.set_home(home.endpoint);
   const wire::GetInstances probe{.addressed = true, .changes = true, .agent = "a"};
@@ -583,22 +590,6 @@ TEST_CASE("a home answers its agents on one connection, whichever master leads",
   const auto dials = std::ranges::find(of_client, "cluster_net_dialed_total", &Metric::name);
   REQUIRE(dials != of_client.end());
   CHECK(dials->value == 1);
-}
-
-TEST_CASE("a home forwards discovery until all masters can feed mirrors", "[node][mirror]") {
-  Three three;
-  const int leader = three.diary.leader();
-  Member& home = three.of(leader % 3 + 1);
-  constexpr std::uint32_t earlier = registry::format_of_mirrors - 1;
-  while (home.format() < earlier) three.of(leader).propose(RaiseFormat{.format = earlier});
-  admin::Client client(three.outside.host(), three.endpoints);
-  client.set_home(home.endpoint);
-  const wire::GetInstances probe{.addressed = true, .changes = true, .agent = "a"};
-
-  CHECK(admin::expect<wire::DiscoveryUpdate>(client.ask(probe, seconds(60)).get()).has_value());
-
-  CHECK(home.metric("cluster_master_forwarded_reads_total") >= 1);
-  CHECK(home.metric("cluster_master_mirror_responses_total") == 0);
 }
 
 TEST_CASE("when the leading master dies another one leads, and nothing that was accepted is lost",

@@ -22,7 +22,7 @@ using std::chrono::seconds;
 
 struct NoticeWorld {
   explicit NoticeWorld(NoticeTuning tuned = {}) : tuning(tuned) {
-    apply(RaiseFormat{.format = 9});
+    apply(state.raise_to_served());
     test::add_machine([this](const ClusterCommand& command) { apply(command); });
     lead();
   }
@@ -127,7 +127,6 @@ TEST_CASE("the URL of a failed job hears what has failed", "[notices]") {
 
 TEST_CASE("a skipped job is neither reported nor counted as failed", "[notices]") {
   NoticeWorld world;
-  world.apply(RaiseFormat{.format = 12});
   world.submit("load");
   JobSpec undo = world.state.find(JobId("load"))->spec;
   undo.id = JobId("undo");

@@ -34,7 +34,6 @@ class AbandoningWorld : public ToolWorld {
 
 TEST_CASE("a waiting job is abandoned only after its clients have left", "[operator][jobs]") {
   AbandoningWorld world;
-  world.apply(RaiseFormat{.format = 12});
   REQUIRE_FALSE(world.submit("worker", 30s));
   REQUIRE_FALSE(world.submit("plain", 0s));
   CHECK(world.state_after(29s, "worker") == JobState::active);
@@ -56,11 +55,8 @@ TEST_CASE("a waiting job is abandoned only after its clients have left", "[opera
   CHECK(world.requests->deadline() == time_never);
 }
 
-TEST_CASE("abandon_after needs a sensible time, and masters that know it", "[operator][jobs]") {
+TEST_CASE("abandon_after needs a sensible time", "[operator][jobs]") {
   AbandoningWorld world;
-  world.apply(RaiseFormat{.format = 11});
-  CHECK(world.submit("worker", 30s).value().code == Errc::unsupported);
-  world.apply(RaiseFormat{.format = 12});
   CHECK(world.submit("worker", 1ms).value().code == Errc::invalid_argument);
 }
 

@@ -26,7 +26,6 @@ class Granted : public ToolWorld {
  public:
   Granted() {
     running();
-    apply(RaiseFormat{.format = 8});
     for (const GrantRecord& grant : table_grants()) apply(SetGrant{grant});
   }
   // Sends a request of this principal as the service does. Returns the refusal, or "".
@@ -69,7 +68,6 @@ TEST_CASE("the certificate says who a caller is", "[operator][access]") {
 
 TEST_CASE("each request needs its right, whoever sends it", "[operator][access]") {
   ToolWorld world;
-  world.apply(RaiseFormat{.format = 8});
   const auto may_send = [&](const std::string& principal, const wire::AdminBody& body) {
     Request request{.body = body, .caller = caller_named(principal)};
     const registry::AccessControl access(world.state);
@@ -100,7 +98,6 @@ TEST_CASE("each request needs its right, whoever sends it", "[operator][access]"
 
 TEST_CASE("a job can only come after jobs that the caller may see", "[operator][access]") {
   Granted world;
-  world.apply(RaiseFormat{.format = 9});
   world.apply(SubmitJob{.job = table_job("front-1")});
   world.apply(SubmitJob{.job = table_job("back-1")});
   JobSpec job = table_job("front-2");
@@ -211,7 +208,6 @@ TEST_CASE("whoever may change the quotas of a role divides what it has, but gets
 TEST_CASE("a volume is changed by those who may do so for its role, whatever they name",
           "[operator][access]") {
   Granted world;
-  world.apply(RaiseFormat{.format = 9});
   world.agent("b", "cpus:1;disk:10");
   const auto start = [&](const char* id, OperationRecord::Kind kind, Holders of) {
     OperationRecord one{.id = OperationId(id), .agent = AgentId("b"), .kind = kind};
@@ -338,7 +334,6 @@ TEST_CASE("demand has only the tasks that the caller may see", "[operator][acces
 
 TEST_CASE("a group of a login provider may have spaces in its name", "[operator][access]") {
   ToolWorld world;
-  world.apply(RaiseFormat{.format = 8});
   world.apply(SetGrant{{.principal = "root", .rights = {"admin"}}});
   master::Effects effects;
   world.requests->on(
@@ -357,8 +352,7 @@ TEST_CASE("a group of a login provider may have spaces in its name", "[operator]
   CHECK_FALSE(access.allows({.name = "x", .groups = {"Web"}}, Right::view, {.role = "web"}));
 }
 
-TEST_CASE("the first grant keeps whoever makes it an admin, needs TLS, and masters that know it",
-          "[operator][access]") {
+TEST_CASE("the first grant keeps whoever makes it an admin, and needs TLS", "[operator][access]") {
   ToolWorld world;
   const auto first = [&](std::string principal, Caller caller, bool is_plain = false) {
     master::Effects effects;
@@ -373,8 +367,6 @@ TEST_CASE("the first grant keeps whoever makes it an admin, needs TLS, and maste
     world.apply_requests();
     return world.outcome();
   };
-  CHECK(first("local", {.name = "local"})->code == Errc::unsupported);
-  world.apply(RaiseFormat{.format = 8});
   CHECK(first("alice", {.name = "alice"}, true)->context.find("plain text") != std::string::npos);
   CHECK_FALSE(first("bob", {.name = "alice", .from = "10.0.0.9"}));
   CHECK(world.state.grants().contains("bob"));
@@ -387,7 +379,6 @@ TEST_CASE("the first grant keeps whoever makes it an admin, needs TLS, and maste
 TEST_CASE("a token works at once, names its holder in the audit trail, and is shown once",
           "[operator][access]") {
   ToolWorld world;
-  world.apply(RaiseFormat{.format = 8});
   std::uint64_t last = 0;
   world.requests.emplace(world.state, world.limits, nullptr, [&last] { return ++last; });
   world.ask(wire::MakeTokenRequest{.principal = "ci", .lifetime = 1h});

@@ -7,7 +7,6 @@ namespace {
 
 struct ReservingWorld : ToolWorld {
   ReservingWorld() {
-    apply(RaiseFormat{.format = 8});
     for (const char* id : {"a", "b"}) {
       apply(RegisterAgent{{.id = AgentId(id), .hostname = id, .total = resources("cpus:4")}});
     }

@@ -223,7 +223,6 @@ TEST_CASE("the position of the stream is that of the lists, whatever happens to 
 TEST_CASE("services are rows of the stream, with the numbers of their instances",
           "[operator][changes][services]") {
   StreamWorld world;
-  world.apply(RaiseFormat{.format = 8});
   std::uint32_t ready = 0;
   world.reader = std::make_unique<ChangeReader>(
       world.state, world.log, stream_cluster, world.term, [&ready](const std::string& service) {
@@ -251,7 +250,6 @@ TEST_CASE("services are rows of the stream, with the numbers of their instances"
 TEST_CASE("the rows of roles follow the tasks of their jobs, also under the next leader",
           "[operator][changes][roles]") {
   StreamWorld world;
-  world.apply(RaiseFormat{.format = 8});
   world.apply(RegisterAgent{cluster::test::agent_record("a")});
   world.apply(RegisterFramework{cluster::test::framework_record(jobs_framework().value())});
   JobSpec job = cluster::test::job_spec("j", {cluster::test::stage("s", 2)});

@@ -118,7 +118,7 @@ struct DiscoveryWorld {
   explicit DiscoveryWorld(std::uint32_t count, std::uint64_t seed = 1)
       : random(seed), agents(count) {
     lead();
-    apply(RaiseFormat{.format = 10});
+    apply(state.raise_to_served());
     apply(RegisterFramework{{.id = jobs_framework(), .name = "jobs"}});
     for (std::uint32_t agent = 0; agent < count; ++agent) {
       join(agent);

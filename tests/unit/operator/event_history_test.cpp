@@ -11,7 +11,7 @@ namespace {
 namespace make = cluster::test;
 
 struct EventWorld {
-  explicit EventWorld(std::uint32_t format = 10) {
+  explicit EventWorld(std::uint32_t format = registry::format_oldest_served) {
     apply(RaiseFormat{.format = format});
     apply(RegisterFramework{make::framework_record("jobs")});
     for (int i = 0; i < 20; ++i) apply(RegisterAgent{make::agent_record("a" + std::to_string(i))});
@@ -176,7 +176,7 @@ TEST_CASE("a new leader continues the absences that the last one recorded", "[ev
   CHECK(all[1].kind == "agent_returned");
 }
 
-TEST_CASE("released formats of the state get no events", "[events]") {
+TEST_CASE("formats before 10 get no events", "[events]") {
   EventWorld world(9);
   world.apply(make::end_of(world.launch(0), TaskState::failed));
   world.apply(BeginTerm{.term = 2, .leader = NodeId(1), .events = {{.kind = "leader_elected"}}});

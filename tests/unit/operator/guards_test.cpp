@@ -10,8 +10,6 @@ namespace {
 
 class GuardWorld : public ToolWorld {
  public:
-  GuardWorld() { apply(RaiseFormat{.format = registry::format_of_guards}); }
-
   void change(wire::AdminBody body, wire::ChangeGuard guard, const std::string& user = "alice") {
     send_request({.body = std::move(body),
                   .who = user,
@@ -72,7 +70,6 @@ TEST_CASE("a later leader answers a repeated change with its first response",
 TEST_CASE("an idempotency key outlasts its row of the audit trail for a day",
           "[operator][guards]") {
   GuardWorld world;
-  world.apply(RaiseFormat{.format = registry::format_of_receipts});
   REQUIRE(world.commit(team_weight(2), keyed("k")) == Errc::ok);
   REQUIRE(world.commit(team_weight(3), keyed("cluster-retry:1")) == Errc::ok);
   CHECK(world.state.receipts().size() == 2);
@@ -101,7 +98,6 @@ TEST_CASE("a change that a concurrent one has made needless keeps its key", "[op
 
 TEST_CASE("a receipt shows its row only to a caller who may view it", "[operator][guards]") {
   GuardWorld world;
-  world.apply(RaiseFormat{.format = registry::format_of_receipts});
   world.apply(SetGrant{{.principal = "alice", .rights = {"admin"}}});
   world.apply(SetGrant{{.principal = "bob", .rights = {"agents"}}});
   wire::ChangeGuard guard = keyed("k");

@@ -7,7 +7,6 @@ namespace cluster::operators::test {
 
 TEST_CASE("an image without a job counts as used until its hold is released", "[operator]") {
   ToolWorld world;
-  world.apply(RaiseFormat{.format = 10});
   const std::string image = "cluster://web@sha256:" + std::string(64, 'a');
 
   for (const bool is_held : {true, false}) {

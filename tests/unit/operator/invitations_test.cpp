@@ -6,11 +6,8 @@
 
 namespace cluster::operators::test {
 
-TEST_CASE("a scoped invitation is stored only when every master would obey its scope",
-          "[operator][invitations]") {
-  const bool is_upgraded = GENERATE(false, true);
+TEST_CASE("a scoped invitation is stored", "[operator][invitations]") {
   ToolWorld world;
-  world.apply(RaiseFormat{.format = registry::format_of_teams - (is_upgraded ? 0U : 1U)});
   world.apply(pki::set_document(world.state, std::string(pki::authority_document), "{}", {}));
   world.apply(SetGrant{{.id = "*", .principal = "*", .rights = {"admin"}}});
 
@@ -23,8 +20,8 @@ TEST_CASE("a scoped invitation is stored only when every master would obey its s
                                       .project = "shop"});
   world.apply_requests();
 
-  CHECK(world.outcome().value_or(Error()).context == (is_upgraded ? "" : wire::format_is_too_old));
-  CHECK(pki::Documents::of(world.state).tokens.size() == (is_upgraded ? 1 : 0));
+  CHECK(world.outcome().value_or(Error()).context == "");
+  CHECK(pki::Documents::of(world.state).tokens.size() == 1);
 }
 
 }  // namespace cluster::operators::test

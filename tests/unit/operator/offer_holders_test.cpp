@@ -12,7 +12,6 @@ constexpr const char* no_room = "no agent has that much free at present";
 class OfferedCluster : public ToolWorld {
  public:
   explicit OfferedCluster(const char* offered) {
-    apply(RaiseFormat{.format = 8});
     apply(RegisterAgent{{.id = AgentId("a"), .hostname = "a", .total = resources("cpus:4")}});
     apply(RegisterFramework{{.id = FrameworkId("f"), .name = "Spark", .role = "r"}});
     apply(LaunchTask{{.key = {FrameworkId("f"), TaskId("t")},

@@ -252,7 +252,6 @@ TEST_CASE("a guarantee is refused with the numbers if it cannot be kept", "[oper
 
 TEST_CASE("a job that is more important than its role allows is refused", "[operator][quota]") {
   Operated world;
-  world.apply(RaiseFormat{.format = 9, .by = "test"});
   const auto problem_with = [&](wire::AdminBody request) {
     world.ask(std::move(request));
     world.apply_requests();

@@ -18,7 +18,7 @@ using SummaryCounts = std::map<std::string, std::uint64_t>;
 class CrowdedState {
  public:
   explicit CrowdedState(int bulks) {
-    apply(RaiseFormat{.format = 12});
+    apply(state.raise_to_served());
     apply(RegisterAgent{cluster::test::agent_record("a")});
     apply(RegisterFramework{cluster::test::framework_record(jobs_framework().value())});
     for (int i = 0; i < bulks; ++i) add_job("bulk" + std::to_string(i), 10'000, 10'000);

@@ -11,7 +11,7 @@ TEST_CASE("each request has a handler that fits its descriptor", "[operator][des
     const wire::RequestDescriptor descriptor = wire::describe_request(request);
     const RequestKind kind = request_kind_of(request);
 
-    CHECK((descriptor.format == 0 || descriptor.format >= 10));
+    CHECK((descriptor.format == 0 || descriptor.format > registry::format_oldest_served));
     CHECK((kind.answered_by == AnsweredBy::leader) ==
           (kind.perform != nullptr || kind.answer != nullptr));
     if (kind.answer != nullptr) CHECK(descriptor.effect.is_read_only);
@@ -26,27 +26,13 @@ TEST_CASE("each request has a handler that fits its descriptor", "[operator][des
 TEST_CASE("the leader rejects a request until the state has its format",
           "[operator][descriptors]") {
   const std::vector<std::pair<std::uint32_t, wire::AdminBody>> first_formats = {
-      {4, wire::SetQuotaRequest{.role = "eng"}},
-      {4, wire::ChangeAgentRequest{.agent = AgentId("a"), .to = AgentRecord::Service::draining}},
-      {4, wire::GetPools()},
-      {8, wire::RemoveSecretRequest{"a"}},
-      {8, wire::ChangeServiceRequest{.name = "a"}},
-      {9, wire::RetryJobRequest{.job = JobId("a")}},
-      {9,
-       wire::SetQuotaRequest{
-           .role = "eng", .importance = {.has_priority = true}, .sets_priority = true}},
-      {10, wire::ChangeServiceRequest{.name = "a", .action = wire::ServiceAction::use_volume}},
-      {10, wire::ChangeAgentRequest{.agent = AgentId("a"), .to = AgentLabelChange()}},
-      {10, wire::ChangePoolRequest()},
-      {10, wire::DescribeProject{"shop"}},
-      {10, wire::ChangeProjectRequest{.name = "shop"}},
-      {11, wire::ChangeProjectRequest{.name = "shop", .change = {.default_resources = "cpus:1"}}},
+      {12, wire::SetQuotaRequest{.role = "eng"}},
       {13, wire::NoteDownloadRequest{{.job = JobId("a")}}}};
-  const std::uint32_t format = GENERATE(4U, 8U, 9U, 10U, 11U, 13U);
+  const std::uint32_t format = GENERATE(12U, 13U);
   for (const auto& row : first_formats) {
     CAPTURE(format, row.first, wire::message_name(row.second));
     ToolWorld world;
-    if (format > 4) world.apply(RaiseFormat{.format = format});
+    if (format > 12) world.apply(RaiseFormat{.format = format});
 
     world.ask(row.second);
     world.apply_requests();

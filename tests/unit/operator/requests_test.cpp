@@ -105,30 +105,6 @@ TEST_CASE("a job is submitted once it is committed, and again without harm", "[o
   CHECK(world.outcome()->code == Errc::invalid_argument);
 }
 
-TEST_CASE("a secret cannot be removed until all masters know secrets", "[operator][secrets]") {
-  ToolWorld world;
-  world.ask(wire::RemoveSecretRequest{"key"});
-  CHECK(world.outcome()->code == Errc::unsupported);
-  world.apply(RaiseFormat{.format = 8});
-  world.ask(wire::RemoveSecretRequest{"key"});
-  CHECK(world.outcome()->code == Errc::not_found);
-}
-
-TEST_CASE("a job with settings is refused until all masters can store it", "[operator][jobs]") {
-  ToolWorld world;
-  JobSpec job = job_spec("j");
-  job.stages[0].settings.user = "nobody";
-  world.ask(wire::SubmitJobRequest{job});
-  CHECK(world.outcome()->code == Errc::unsupported);
-  CHECK(world.proposed.empty());
-
-  world.apply(RaiseFormat{.format = 8});
-  world.ask(wire::SubmitJobRequest{job});
-  world.apply_requests();
-  CHECK_FALSE(world.outcome());
-  CHECK(world.state.find(job.id)->spec == job);
-}
-
 TEST_CASE("of two different jobs with one id, the first is stored and the second is refused",
           "[operator][jobs]") {
   ToolWorld world;
@@ -270,7 +246,6 @@ TEST_CASE("a master refuses agents' requests, and responses", "[operator]") {
 
 TEST_CASE("a volume is forgotten only if it is certain that no instance needs it", "[operator]") {
   ToolWorld world;
-  world.apply(RaiseFormat{.format = 8});
   JobSpec version = job_spec("db.1");
   version.name = version.service = "db";
   version.version = 1;

@@ -28,9 +28,7 @@ class RestoreWorld : public ToolWorld {
 
   // Only "data" has backups. Those of instance N are from the seconds 10 + N and 20 + N.
   explicit RestoreWorld(std::uint32_t instances = 1,
-                        const std::vector<VolumeMount>& mounts = {mount("data")},
-                        std::uint32_t format = 12) {
-    apply(RaiseFormat{.format = format});
+                        const std::vector<VolumeMount>& mounts = {mount("data")}) {
     StageSpec stage{.name = "main", .instances = instances};
     stage.command.shell = "db";
     stage.resources = resources("cpus:1");

@@ -349,21 +349,6 @@ TEST_CASE_METHOD(RestoreWorld, "restored masters end restores, and await the hol
   CHECK(try_plan().empty());
 }
 
-TEST_CASE("a restore works with masters and agents of version 1.0", "[restores]") {
-  const std::uint32_t format = GENERATE(11u, 12u);
-  RestoreWorld world(1, {RestoreWorld::mount("data")}, format);
-  world.disks["x"].stages_restores = format == 11;
-  world.report("x");
-  world.wish = {.volume = "db.0.data", .id = "0", .agent = "s0", .to = "x"};
-  world.begin();
-
-  CHECK(world.run().step == RestoreStep::done);
-  const VolumeRecovery all = *documents::volume_recoveries.find(world.state, world.plan.key);
-  const VolumeRecovery earlier{all.from,   all.to,        all.volumes,     all.emptied,
-                               all.groups, all.instances, all.has_arrived, all.ended_at};
-  CHECK((all == earlier) == (format == 11));
-}
-
 namespace {
 
 StoredVolumeBackup archive_of_second(std::uint32_t second) {

@@ -16,7 +16,7 @@ Resources resources_in(const char* text) { return Resources::parse(text).value()
 class RoleWorld {
  public:
   RoleWorld() {
-    apply(RaiseFormat{.format = 8});
+    apply(state.raise_to_served());
     for (const char* id : {"a", "b"}) {
       AgentRecord agent = cluster::test::agent_record(id);
       agent.total = resources_in("cpus:5;mem:500;ports:[1-9]");

@@ -9,8 +9,6 @@ namespace cluster::operators {
 namespace {
 
 struct RouteWorld : services::ServiceWorld {
-  RouteWorld() { apply(RaiseFormat{.format = 10}); }
-
   JobSpec site(const std::string& name, const std::string& role) {
     JobSpec spec = job(name, "run", 1);
     spec.stages.front().resources = Resources::parse("cpus:1;ports:[31000-31000]").value();

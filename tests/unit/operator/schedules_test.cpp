@@ -17,7 +17,6 @@ wire::DeployRequest nightly_job(const char* times) {
 
 TEST_CASE("a schedule is created, listed, started and removed", "[operator][schedules]") {
   ToolWorld world;
-  world.apply(RaiseFormat{.format = 8});
   world.ask(nightly_job("0 25 * * *"));
   CHECK(world.outcome()->context == "schedule: the hour is 0 to 23, not 25");
   world.ask(nightly_job("0 2 * * *"));
@@ -52,7 +51,6 @@ TEST_CASE("a schedule is created, listed, started and removed", "[operator][sche
 
 TEST_CASE("a schedule that others follow cannot be removed", "[operator][schedules]") {
   ToolWorld world;
-  world.apply(RaiseFormat{.format = 8});
   wire::DeployRequest load = nightly_job("after report");
   load.job.name = "load";
   world.ask(load);
@@ -82,7 +80,6 @@ TEST_CASE("a schedule that others follow cannot be removed", "[operator][schedul
 TEST_CASE("another team's follower does not keep an owner from removing a schedule",
           "[operator][schedules]") {
   ToolWorld world;
-  world.apply(RaiseFormat{.format = 9});
   wire::DeployRequest own = nightly_job("@daily");
   own.job.stages.front().settings.role = "a";
   wire::DeployRequest other = nightly_job("after report");
@@ -108,14 +105,6 @@ TEST_CASE("another team's follower does not keep an owner from removing a schedu
   world.perform(effects);
   world.apply_requests();
   CHECK_FALSE(world.state.documents().contains(document_of_schedule("report")));
-}
-
-TEST_CASE("new forms of times wait until all masters read them", "[operator][schedules]") {
-  ToolWorld world;
-  world.apply(RaiseFormat{.format = 9});
-  world.ask(nightly_job("R/20270201T020000Z/PT0.5H"));
-  CHECK(world.proposed.empty());
-  CHECK(world.outcome());
 }
 
 }  // namespace cluster::operators::test

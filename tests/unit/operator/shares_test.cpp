@@ -19,8 +19,7 @@ using registry::SharedLimit;
 
 // Each team has a member of its name.
 struct SharedWorld : ToolWorld {
-  explicit SharedWorld(std::uint32_t format = 12) {
-    apply(RaiseFormat{format, "test"});
+  SharedWorld() {
     apply(SetGrant{{.principal = "root", .rights = {"admin"}}});
     for (const std::string team : {"shop", "blog"}) {
       apply(documents::projects.write(team, {.name = team, .role = team}, 0));
@@ -135,13 +134,11 @@ TEST_CASE("neither subroles, the default project nor concurrency enlarge a share
   CHECK(world.refused_of(burst) == 0);
 }
 
-TEST_CASE("a team that the upgrade finds above its share can still update its services",
-          "[operator][shares]") {
-  SharedWorld world(11);
-  world.apply(documents::size_limits.write({}, {.services = 4}, 0));
+TEST_CASE("a team above its share can still update its services", "[operator][shares]") {
+  SharedWorld world;
   for (const char* name : {"shop~a", "shop~b"})
     CHECK(world.refused_of({one_more_of("services", name, "shop")}) == 0);
-  world.apply(RaiseFormat{12, "test"});
+  world.apply(documents::size_limits.write({}, {.services = 4}, 0));
 
   wire::DeployRequest update{.job = shared_job("shop~a", "shop", JobKind::service)};
   update.job.stages.front().command.argv = {"newer"};

@@ -32,10 +32,7 @@ wire::ChangeServiceRequest scaling_to(const std::string& name, std::uint32_t ins
 }
 
 struct SizedWorld : ToolWorld {
-  explicit SizedWorld(const SizeLimitsRecord& sizes = {}, std::uint32_t format = 11) {
-    apply(RaiseFormat{format, "test"});
-    limit(sizes);
-  }
+  explicit SizedWorld(const SizeLimitsRecord& sizes = {}) { limit(sizes); }
   void limit(const SizeLimitsRecord& sizes) {
     apply(documents::size_limits.write({}, sizes, documents::size_limits.find(state).revision()));
   }
@@ -98,9 +95,9 @@ TEST_CASE("services and their instances grow only up to their limits", "[operato
 
 TEST_CASE("a cluster above its limits can still update and shrink its services",
           "[operator][size]") {
-  SizedWorld world({.services = 1, .instances = 1, .tasks = 1}, 10);
+  SizedWorld world;
   for (const char* name : {"web", "db"}) CHECK(world.exceeded_by(sized_service(name, 3)).empty());
-  world.apply(RaiseFormat{11, "test"});
+  world.limit({.services = 1, .instances = 1, .tasks = 1});
   world.lead_again();
 
   wire::DeployRequest update = sized_service("web", 3);

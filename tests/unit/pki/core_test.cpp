@@ -22,7 +22,7 @@ constexpr WallTime first_day{std::chrono::days(20'000)};
 
 struct World {
   World() {
-    apply(RaiseFormat{state_format_min, "test"});
+    apply(state.raise_to_served());
     members.members.push_back({.id = NodeId(1), .endpoint = {"first", 1}, .has_joined = true});
     while (control()) REQUIRE_FALSE(state.grants().empty());
   }

@@ -27,7 +27,7 @@ inline JobSpec service_job(const std::string& name, std::uint32_t instances,
 
 struct PlannerWorld {
   PlannerWorld() {
-    apply(RaiseFormat{8, "test"});
+    apply(state.raise_to_served());
     apply(RegisterFramework{{.id = jobs_framework(), .name = "jobs"}});
   }
 

@@ -7,7 +7,6 @@ namespace cluster::pools {
 
 TEST_CASE_METHOD(PoolFixture, "a machine stays until the files of its jobs have moved", "[pools]") {
   const std::vector<AgentFeature> features{{.name = "outputs"}, {.name = feature_job_files}};
-  simulation().apply(RaiseFormat{registry::format_of_job_file_moves, "test"});
   pool.spec.keep_outputs = minutes(5);
   set_pool(pool);
   JobSpec job = batch("night", 1, "cpus:2");

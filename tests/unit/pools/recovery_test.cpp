@@ -10,7 +10,6 @@ namespace {
 
 struct OneMachinePool : PoolFixture {
   OneMachinePool() {
-    simulation().apply(RaiseFormat{format_of_pool_files, "test"});
     pool.spec.machines_max = 1;
     pool.spec.types.resize(1);
     keep(1);

@@ -61,21 +61,19 @@ TEST_CASE("a job with 10,000 stages fits into an entry of the log", "[registry][
   const std::size_t entry_size_max = 1 << 20;
   REQUIRE(encode(command).size() > entry_size_max);
 
-  const Bytes entry = encode_entry(command, entry_size_max, registry::format_newest());
+  const Bytes entry = encode_entry(command, entry_size_max);
   CHECK(entry.size() < entry_size_max);
   const auto back = decode_registry_command(entry.view());
   REQUIRE(back);
   CHECK(std::get<SubmitJob>(*back).job == job);
 
-  // Masters of earlier formats could not read it.
-  CHECK(encode_entry(command, entry_size_max, 8) == encode(command));
-  // Nor could any master read a larger one, however small it gets.
+  // No master could read a larger one, however small it gets.
   StageSpec& first = job.stages.front();
   first.command.argv.push_back(std::string(17u << 20, 'a'));
   const ClusterCommand too_large = SubmitJob{.job = job};
-  CHECK(encode_entry(too_large, entry_size_max, 9).size() > entry_size_max);
+  CHECK(encode_entry(too_large, entry_size_max).size() > entry_size_max);
   // A smaller entry is left as it is.
-  CHECK(encode_entry(KillTask{}, entry_size_max, 9) == encode(KillTask{}));
+  CHECK(encode_entry(KillTask{}, entry_size_max) == encode(KillTask{}));
 }
 
 TEST_CASE("a damaged compressed command is refused", "[registry][wire]") {

@@ -1,12 +1,14 @@
 // Tests masters of several versions: the format of the state, and who cannot read it.
 #include "api/model/format.hpp"
 
+#include "master/state/access_control.hpp"
 #include "master/state/cluster_state.hpp"
 #include "master/state/command_codec.hpp"
 #include "master/state/state_part.hpp"
 #include "registry/format_agreement.hpp"
 #include "tests/catch.hpp"
 #include "tests/snapshot_text.hpp"
+#include "tests/unit/registry/world.hpp"
 
 using namespace cluster;
 using namespace cluster::registry;
@@ -86,6 +88,53 @@ TEST_CASE("a format that this program does not read is refused, with the version
   REQUIRE_FALSE(part);
   CHECK(part.error().code == Errc::unsupported);
   CHECK_THAT(part.error().context, Contains("start version 9.9"));
+}
+
+TEST_CASE("only a cluster that an earlier release has run keeps its permissions",
+          "[registry][format]") {
+  const std::uint32_t earlier = GENERATE(4U, 11U, 12U);
+  test::World world;
+  world.apply(raise(earlier));
+
+  world.apply(world.state.raise_to_served());
+  CHECK(world.state.format() == 12);
+  world.apply(raise(13));
+
+  CHECK(world.state.documents().contains(earlier_owners_document) == (earlier != 4));
+}
+
+TEST_CASE("a drain has no deadline and cannot be cancelled before format 11",
+          "[registry][format]") {
+  const std::uint32_t format = GENERATE(10U, 11U);
+  const AgentId id("a1");
+  test::World world;
+  world.apply(raise(format));
+  world.apply(test::launch(test::key("f", "t"), "a1"));
+
+  world.apply(SetService{
+      .agent = id, .service = AgentRecord::Service::draining, .deadline = test::wall(99)});
+  CHECK(world.state.find(id)->drain_deadline == (format == 11 ? test::wall(99) : WallTime()));
+  world.apply(SetService{.agent = id, .service = AgentRecord::Service::active});
+
+  CHECK((world.state.find(id)->service == AgentRecord::Service::active) == (format == 11));
+}
+
+TEST_CASE("an operator's kill of one task stops its whole array before format 11",
+          "[registry][format]") {
+  const std::uint32_t format = GENERATE(10U, 11U);
+  test::World world;
+  world.apply(raise(format));
+  StageSpec stage = test::stage("main", 2);
+  stage.settings.inputs = {"a", "b"};
+  world.apply(SubmitJob{.job = test::job_spec("j", {stage})});
+  EndTask end = test::end_of(world.launch_piece(0, 0), TaskState::killed);
+  const TaskKey other = world.launch_piece(0, 1);
+  end.status.reason = "operator";
+
+  world.apply(end);
+
+  CHECK((world.job().state == JobState::active && !world.state.find(other)->kill_requested) ==
+        (format == 11));
 }
 
 TEST_CASE("a format that no release has is refused", "[registry][format]") {

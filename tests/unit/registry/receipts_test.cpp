@@ -1,6 +1,7 @@
 // Tests how long the state keeps receipts, what they hold, and which revisions are no conflict.
 #include "api/model/format.hpp"
 #include "base/random.hpp"
+#include "formats/state_rules.hpp"
 #include "master/state/command_codec.hpp"
 #include "master/state/digest.hpp"
 #include "master/state/revisions.hpp"

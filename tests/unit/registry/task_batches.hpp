@@ -6,6 +6,7 @@
 
 #include "api/model/format.hpp"
 #include "api/wire/spec_codec.hpp"
+#include "formats/state_rules.hpp"
 #include "tests/unit/registry/commands.hpp"
 
 namespace cluster::test {

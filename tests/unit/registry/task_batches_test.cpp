@@ -9,6 +9,7 @@
 #include "api/model/task_ends.hpp"
 #include "base/bytes/word_patch.hpp"
 #include "base/random.hpp"
+#include "formats/state_rules.hpp"
 #include "tests/catch.hpp"
 #include "tests/snapshot_text.hpp"
 

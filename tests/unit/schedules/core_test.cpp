@@ -23,8 +23,8 @@ using std::chrono::seconds;
 using Texts = std::vector<std::string>;
 
 struct ScheduleWorld {
-  explicit ScheduleWorld(std::uint32_t format = 8) {
-    REQUIRE(apply(RaiseFormat{.format = format}));
+  ScheduleWorld() {
+    REQUIRE(apply(state.raise_to_served()));
     lead();
   }
 
@@ -317,7 +317,7 @@ TEST_CASE("a time at which the last run goes on is treated as the schedule says"
 }
 
 TEST_CASE("a replaced run cleans up, but not for ever", "[schedules]") {
-  ScheduleWorld world(12);
+  ScheduleWorld world;
   auto file = ScheduleWorld::file("0 * * * *", MissedRuns::latest, RunOverlap::replace);
   StageSpec clean = file.job.stages.front();
   clean.name = "clean";
@@ -337,7 +337,7 @@ TEST_CASE("a replaced run cleans up, but not for ever", "[schedules]") {
 }
 
 TEST_CASE("a hung run is reported until its schedule recovers", "[schedules]") {
-  ScheduleWorld world(12);
+  ScheduleWorld world;
   world.create("* * * * *");
   world.run(minutes(3));
   world.lead();
@@ -359,7 +359,7 @@ TEST_CASE("a hung run is reported until its schedule recovers", "[schedules]") {
 }
 
 TEST_CASE("delayed, missed and replaced runs are reported", "[schedules]") {
-  ScheduleWorld world(12);
+  ScheduleWorld world;
   SECTION("all wait") {
     world.create("* * * * *", MissedRuns::all, RunOverlap::wait);
     world.run(minutes(3));
@@ -427,7 +427,7 @@ TEST_CASE("overlapping runs that pile up are hung, unless others succeed", "[sch
 }
 
 TEST_CASE("the last success outlasts later runs, leaders and job files", "[schedules]") {
-  ScheduleWorld world(12);
+  ScheduleWorld world;
   const std::string name = "last_success_timestamp_seconds";
   world.create("* * * * *");
   world.run(minutes(1));
@@ -441,16 +441,6 @@ TEST_CASE("the last success outlasts later runs, leaders and job files", "[sched
     world.run(minutes(1));
     world.finish_run(TaskState::failed);
   }
-}
-
-TEST_CASE("a schedule gets no field that a master of format 11 would not know", "[schedules]") {
-  ScheduleWorld world(11);
-  world.create("* * * * *");
-  world.run(minutes(1));
-  world.finish_run(TaskState::finished);
-  world.run(minutes(2));
-  CHECK(world.count_events("schedule_skipped", "overlap") == 1);
-  CHECK_THAT(to_json(world.record()), !Contains("skipped") && !Contains("succeeded_at"));
 }
 
 TEST_CASE("a clock that is set gives no time two runs", "[schedules]") {

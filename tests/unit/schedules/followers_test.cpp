@@ -27,7 +27,7 @@ struct FollowersWorld {
     return [this](const ClusterCommand& command) { REQUIRE(apply(command)); };
   }
   FollowersWorld() {
-    REQUIRE(apply(RaiseFormat{.format = 9}));
+    REQUIRE(apply(state.raise_to_served()));
     test::add_machine(applier());
     lead();
   }

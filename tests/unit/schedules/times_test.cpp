@@ -157,16 +157,5 @@ TEST_CASE("an interval of minutes goes on during the repeated hour", "[schedules
   CHECK(times.latest(utc(2026, 3, 28, 12), utc(2026, 3, 29, 12), 1000).size() == 5 * 60);
 }
 
-TEST_CASE("forms that earlier masters cannot read are known as such", "[schedules]") {
-  for (const char* text :
-       {"R/20270201T020000Z/PT1H", "R/2027-02-01T03:00+01/P1D", "R/2027-02-01/PT0.5H",
-        "R/2027-01-25T02:00Z/PT604800S", "*/60 * * * *", "every PT1H"}) {
-    INFO(text);
-    CHECK(times_of(text).next(utc(2027, 2, 1, 1, 45)) == utc(2027, 2, 1, 2));
-    CHECK_FALSE(times_of(text).is_plain());
-  }
-  CHECK(times_of("R/2027-03-01T00:00:00.000+01:00/P1MT2H").is_plain());
-}
-
 }  // namespace
 }  // namespace cluster::schedules

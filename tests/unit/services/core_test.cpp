@@ -412,17 +412,15 @@ TEST_CASE("an unreachable writer does not keep the others of a stopped service r
   CHECK(next_step_alone(counts, {}).stop == 2);
 }
 
-TEST_CASE("a scaling stores its cause only when all masters know causes") {
-  const bool is_known = GENERATE(false, true);
+TEST_CASE("a scaling stores its cause") {
   RunningService world(1);
-  world.apply(RaiseFormat{.format = is_known ? 12U : 11U});
 
   const auto changed =
       change(world.state, world.service("web"), {.name = "web", .cause = ScalingCause::shutdown},
              {"alice", world.wall});
 
   REQUIRE(changed);
-  CHECK((to_json(changed->record).find("\"cause\"") != std::string::npos) == is_known);
+  CHECK(to_json(changed->record).find("\"cause\"") != std::string::npos);
 }
 
 }  // namespace

@@ -24,7 +24,6 @@ struct EvacuationWorld : ServiceWorld {
 
   // Only the agent a0 is in service at first.
   explicit EvacuationWorld(std::uint64_t seed = 1) : ServiceWorld(seed) {
-    apply(RaiseFormat{.format = 10});
     apply(BeginTerm{.term = 1, .leader = NodeId(1), .cluster = ClusterUid(1)});
     for (const char* agent : {"a1", "a2", "a3"}) drain(agent);
     before_apply = [this](ClusterCommand& command) {

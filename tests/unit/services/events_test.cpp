@@ -12,7 +12,6 @@ using EndCauses = std::set<std::string>;
 
 struct AnnotatedWorld : ServiceWorld {
   AnnotatedWorld() {
-    apply(RaiseFormat{.format = 10});
     before_apply = [this](ClusterCommand& command) {
       annotator.annotate(state, wall, command);
       auto* last = std::get_if<EndTask>(&command);

@@ -38,7 +38,6 @@ TEST_CASE("a service on every agent follows the agents that join and leave", "[e
 
 TEST_CASE("labels select agents, override attributes and outlast a registration", "[every_agent]") {
   ServiceWorld world;
-  world.apply(RaiseFormat{.format = 10});
   JobSpec job = world.job("logs", "one", 1);
   job.stages.front().settings.placement = {{.attribute = "disk", .value = "ssd"}};
   REQUIRE(world.deploy(job, {.every_agent = true}).empty());

@@ -119,7 +119,6 @@ TEST_CASE("by default, instances with volumes run on while their agent is unreac
 
 TEST_CASE("an instance's resources stay reserved during a move, and its disk for good") {
   OrderedWorld world;
-  world.apply(RaiseFormat{.format = registry::format_of_volume_identities});
   JobSpec sized = world.database("one", 1);
   sized.stages.front().settings.volumes.front().size_max = 600 << 20;
   const Resources all = sized.stages.front().resources = *Resources::parse("cpus:1;disk:600");
@@ -392,7 +391,6 @@ TEST_CASE("an instance starts where it was if any step of its move fails") {
 
 TEST_CASE("restored masters cancel the moves of the backup, and reuse no task id") {
   OrderedWorld world;
-  world.apply(RaiseFormat{.format = registry::format_of_volume_identities});
   world.apply(BeginTerm{.term = 1, .leader = NodeId(1), .cluster = ClusterUid(1)});
   world.start(1);
   const std::string home = world.agent_of(0);

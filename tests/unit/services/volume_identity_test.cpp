@@ -48,7 +48,6 @@ struct CopiesWorld : ServiceWorld {
 
 struct ForgetfulWorld : CopiesWorld {
   ForgetfulWorld() {
-    apply(RaiseFormat{format_of_backup_states, "test"});
     apply(SetDocument{.name = "masters/restored-log", .value = Bytes(std::string("1"))});
     volumes.service = "db";
     has("a0", own);
@@ -275,7 +274,6 @@ TEST_CASE("an empty volume that was given up before its first report is no rival
 
 TEST_CASE("restored masters launch nothing while their record is behind a report", "[identity]") {
   CopiesWorld world;
-  world.apply(RaiseFormat{.format = registry::format_of_volume_identities});
   world.apply(BeginTerm{.term = 1, .leader = NodeId(1), .cluster = ClusterUid(1)});
   world.apply(BeginTerm{.term = 2, .leader = NodeId(1), .cluster = ClusterUid(2)});
   world.apply(documents::volumes.write("db", world.volumes, 0));

@@ -36,7 +36,7 @@ inline ServiceTuning quick_tuning() {
 struct ServiceWorld {
   explicit ServiceWorld(std::uint64_t seed = 1, ServiceTuning tuned = quick_tuning())
       : random(seed), tuning(tuned) {
-    apply(RaiseFormat{.format = 8});
+    apply(state.raise_to_served());
     apply(RegisterFramework{{.id = jobs_framework(), .name = "jobs"}});
     for (int i = 0; i < 4; ++i) add_agent("a" + std::to_string(i));
     lead();

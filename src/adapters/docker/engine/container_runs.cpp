@@ -210,7 +210,7 @@ Result<JobSpec> stored_job_of(const Scope& scope, const Container& container) {
     if (const auto image = find_image(scope, container.image_id))
       (*stored)["image_user"] = text_at(json_at(*image, "config"), "User");
   }
-  // With `host_users` or earlier masters, a named user needs the right `run-as`.
+  // With `host_users`, a named user needs the right `run-as`.
   if (settings.user == text_at(*stored, "image_user")) settings.user.clear();
   return std::move(config->job);
 }

@@ -93,7 +93,7 @@ Json next_note(const SwarmService& before, const Json& spec, ServiceChange chang
   return note;
 }
 
-// Before state format 11, each step of a deployment is a native conflict, but none for Swarm.
+// A native conflict is none for Swarm unless the service has another index by then.
 Result<Deployment> deploy_unless_changed(const Client& client, const JobSpec& job,
                                          const SwarmService& before) {
   for (std::uint64_t revision = before.native.revision;;) {

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "adapters/operator_api/app_tasks.hpp"
-#include "api/model/format.hpp"
 #include "api/wire/admin_body.hpp"
 #include "api/wire/resource_messages.hpp"
 #include "master/operator/queries/queries.hpp"
@@ -46,13 +45,6 @@ struct AgentEntry {
   TasksByState states{};                         // Includes completed tasks.
   std::vector<const FrameworkId*> frameworks{};  // They have tasks on it.
 };
-
-// True for agents that the lists have. The state of a new cluster can't hold the addresses of
-// agents in its first moment, and nobody must be told other ones.
-inline bool is_listed(const AgentRecord& agent, const operators::View& view) {
-  return agent.state == AgentRecord::State::registered &&
-         view.state.format >= registry::format_of_attributes;
-}
 
 // It has only the rows that the rights show. The view must outlive it.
 class ClusterIndex {

@@ -145,7 +145,7 @@ void write(const FrameworkRecord& record, bool is_connected,
 void write(const ClusterIndex& cluster, MasterResponse::GetAgents& to) {
   for (const AgentEntry& agent : cluster.agents()) {
     const AgentRecord& record = agent.row->record;
-    if (!is_listed(record, cluster.view())) continue;
+    if (record.state != AgentRecord::State::registered) continue;
     write(record, agent.row->connected, agent.row->used, agent.offered, *to.add_agents());
   }
 }

@@ -37,7 +37,7 @@ void put_agents(JsonWriter& out, const ClusterIndex& cluster, Detail detail,
   out.open_array();
   for (const AgentEntry& agent : cluster.agents()) {
     const AgentRecord& record = agent.row->record;
-    if (!is_listed(record, cluster.view())) continue;
+    if (record.state != AgentRecord::State::registered) continue;
     if (only.empty() || mesos_id(record.id) == only) write(out, agent, detail);
   }
   out.close_array();

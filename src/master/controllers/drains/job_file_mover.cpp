@@ -123,15 +123,13 @@ void JobFileMover::reconcile(const std::string& key, const ControllerTurn& turn)
   const ClusterState& state = context_.state;
   if (documents::job_file_moves.find(state, key).is_foreign()) return;
   const AgentRecord* source = state.find(AgentId(key));
-  if (is_gone_holder(source) && state.format() >= registry::format_of_job_file_moves) {
+  if (is_gone_holder(source)) {
     MoveJobFiles command = return_to_earlier_copies(state, source->id);
     if (command.to) return context_.commit(key, std::move(command));
   }
   if (!gives_up_job_files(source)) return finish(key);
   const Time later = turn.at.now + fetch_poll_max;
-  if (state.format() < registry::format_of_job_file_moves ||
-      !serves_job_files(turn.master, source->id))
-    return context_.keys.wake(key, later);
+  if (!serves_job_files(turn.master, source->id)) return context_.keys.wake(key, later);
   Move& move = moves_[key];
   if (turn.at.now < move.due) return context_.keys.wake(key, move.due);
   if (move.queue.empty()) move.queue = job_files_on(state, source->id);

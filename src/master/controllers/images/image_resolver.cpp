@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "api/wire/monitor_messages.hpp"
 #include "api/wire/task_messages.hpp"
 #include "cluster/project_names.hpp"
@@ -111,8 +110,7 @@ ImageResolver::~ImageResolver() {
 
 bool ImageResolver::is_needed(const wire::AdminBody& body) const {
   const auto deploy = lookup_for(body);
-  return deploy && state_.format() >= registry::format_of_image_pins &&
-         deploy->job.kind == JobKind::service && deploy->job.stages.size() == 1 &&
+  return deploy && deploy->job.kind == JobKind::service && deploy->job.stages.size() == 1 &&
          (!images_to_pin(*deploy).empty() || !image_with_volumes(*deploy).empty()) &&
          problem_of(deploy->job.stages.front().settings).empty();
 }
@@ -126,8 +124,7 @@ void ImageResolver::resolve(wire::AdminBody body, const master::Core& core,
   const std::string project(
       project_of_name(deployment_in(body) != nullptr ? wanted.job.name : wanted.job.id.value()));
   const auto sources = sources_for(wanted.job, project, core);
-  // Clients of earlier versions repeat a request after three seconds, which must not restart the
-  // wait.
+  // A client may repeat its request, which must not restart the wait.
   std::vector<std::string> key = images;
   key.push_back(wanted.job.name);
   key.push_back(with_volumes);
@@ -273,7 +270,6 @@ bool ImageResolver::examine(const std::string& service, Retry& retry, const mast
     const auto images = unpinned_images(job->spec.stages.front().settings, version->images);
     if (images.empty()) continue;
     is_open = true;
-    if (state_.format() < registry::format_of_image_pins) continue;
     const auto sources = running_instances(*job, core);
     if (sources.empty()) continue;
     retry.pause = std::min(2 * retry.pause, pin_pause_max);

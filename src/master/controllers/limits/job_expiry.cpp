@@ -5,7 +5,6 @@
 #include <set>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "api/model/job_ages.hpp"
 #include "api/model/project.hpp"
 #include "cluster/project_names.hpp"
@@ -44,10 +43,8 @@ void add_job_age(JobAgesRecord& ages, Duration passed, const ClusterState& state
 
 }  // namespace
 
-void JobExpiry::start_once() {
-  if (counted_until_ != time_never || context_.state.format() < registry::format_of_job_lifetimes)
-    return;
-  counted_until_ = context_.host.now();
+JobExpiry::JobExpiry(ControllerContext& context)
+    : context_(context), counted_until_(context.host.now()) {
   context_.keys.wake("ages");
 }
 

@@ -7,16 +7,13 @@ namespace cluster::master {
 
 class JobExpiry final : public Controller {
  public:
-  explicit JobExpiry(ControllerContext& context) : context_(context) { start_once(); }
+  explicit JobExpiry(ControllerContext&);
 
-  void on_applied(const std::vector<ClusterEvent>&) override { start_once(); }
   void reconcile(const std::string& key, const ControllerTurn&) override;
 
  private:
-  void start_once();  // Waits for the format that has lifetimes.
-
   ControllerContext& context_;
-  Time counted_until_ = time_never;
+  Time counted_until_;
 };
 
 }  // namespace cluster::master

@@ -1,13 +1,10 @@
 #include "master/controllers/limits/size_limit_writer.hpp"
 
-#include "api/model/format.hpp"
 #include "api/model/size_limits.hpp"
 
 namespace cluster::master {
 
-void SizeLimitWriter::wake_once() {
-  if (was_woken_ || context_.state.format() < registry::format_of_size_limits) return;
-  was_woken_ = true;
+SizeLimitWriter::SizeLimitWriter(ControllerContext& context) : context_(context) {
   if (context_.surroundings.size_limits != ClusterSizeLimits()) context_.keys.wake("limits");
 }
 

@@ -7,16 +7,12 @@ namespace cluster::master {
 
 class SizeLimitWriter final : public Controller {
  public:
-  explicit SizeLimitWriter(ControllerContext& context) : context_(context) { wake_once(); }
+  explicit SizeLimitWriter(ControllerContext&);
 
-  void on_applied(const std::vector<ClusterEvent>&) override { wake_once(); }
   void reconcile(const std::string& key, const ControllerTurn&) override;
 
  private:
-  void wake_once();  // Waits for the format that has limits.
-
   ControllerContext& context_;
-  bool was_woken_ = false;
 };
 
 }  // namespace cluster::master

@@ -27,8 +27,7 @@ std::string track_files(const Step& step, const Pool& pool, Machine& machine) {
   for (const std::string& path : machine.load.host_paths) files.insert(one_line(path));
   if (!pool.spec().keep_host_paths) std::erase_if(files, names_host_path);
   while (files.size() > machine_files_max) files.erase(std::prev(files.end()));
-  if (step.workload.state().format() >= format_of_pool_files)
-    machine.record.files.assign(files.begin(), files.end());
+  machine.record.files.assign(files.begin(), files.end());
   std::string text;
   for (const std::string& file : files) {
     text.append(text.empty() ? "it has " : ", ")

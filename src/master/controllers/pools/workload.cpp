@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "api/model/evacuation.hpp"
-#include "api/model/format.hpp"
 #include "api/model/migration.hpp"
 #include "api/model/pool.hpp"
 #include "api/model/schedule.hpp"
@@ -251,8 +250,7 @@ void Workload::add_volumes(const AgentRecord& agent, AgentLoad& load) const {
 
 void Workload::add_job_files(const AgentRecord& agent, const PoolSpec& pool,
                              AgentLoad& load) const {
-  const bool can_send = state_.format() >= registry::format_of_job_file_moves &&
-                        is_connected(&agent) && master::may_move_job_files(live_, agent.id);
+  const bool can_send = is_connected(&agent) && master::may_move_job_files(live_, agent.id);
   // An agent outside of pools counts even while it is down or drained, because it will return.
   const auto is_place = [&](const auto& entry) {
     const AgentRecord& other = entry.second;

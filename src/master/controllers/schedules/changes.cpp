@@ -6,7 +6,6 @@
 #include "api/calendar/deadline.hpp"
 #include "api/calendar/times.hpp"
 #include "api/model/failure_hook.hpp"
-#include "api/model/format.hpp"
 #include "api/model/importance.hpp"
 #include "api/model/paused_schedule.hpp"
 #include "api/rules/schedule_health.hpp"
@@ -179,10 +178,8 @@ Result<std::vector<JobSpec>> begin_run(const ClusterState& state, ScheduleRecord
     record.message = "the run at " + iso_time(time) + " was demoted: " + problem;
   }
   const std::string& id = run->id.value();
-  if (state.format() >= registry::format_of_schedule_health) {
-    record.succeeded_at = health_of(record, state.jobs()).succeeded_at;
-    record.skipped = 0;
-  }
+  record.succeeded_at = health_of(record, state.jobs()).succeeded_at;
+  record.skipped = 0;
   record.runs = runs_going_on(state, record);
   if (std::ranges::find(record.runs, id) == record.runs.end()) record.runs.push_back(id);
   if (record.runs.size() > runs_max) record.runs.erase(record.runs.begin());

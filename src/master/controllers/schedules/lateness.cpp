@@ -4,7 +4,6 @@
 #include <chrono>
 
 #include "api/calendar/times.hpp"
-#include "api/model/format.hpp"
 #include "api/model/trouble_events.hpp"
 #include "api/rules/schedule_health.hpp"
 #include "master/state/access_objects.hpp"
@@ -14,13 +13,11 @@ namespace cluster::schedules {
 void Lateness::skip(WallTime time, const SkipCause& cause) {
   record_.message = "no run at " + iso_time(time) + ": " + cause.text;
   note(trouble::schedule_skipped, cause.reason, time, record_.message);
-  if (state_.format() < registry::format_of_schedule_health) return;
   record_.skipped = health_of(record_, state_.jobs()).skipped + 1;
   record_.skipped_at = now_;
 }
 
 void Lateness::replace(const JobRecord& run, std::uint64_t earlier) {
-  if (state_.format() < registry::format_of_schedule_health) return;
   const std::string& id = run.spec.id.value();
   const std::string message = "run " + id + " was replaced before its end";
   if (events_.empty()) record_.message = message;  // A time without a run matters more.
@@ -36,7 +33,6 @@ void Lateness::delay(WallTime time) {
 }
 
 void Lateness::overlap(WallTime time) {
-  if (state_.format() < registry::format_of_schedule_health) return;
   ScheduleRecord begun = record_;
   begun.waiting.clear();
   const std::string problem = health_of(begun, state_.jobs()).problem;
@@ -45,7 +41,6 @@ void Lateness::overlap(WallTime time) {
 
 void Lateness::note(const char* kind, const char* reason, WallTime time,
                     const std::string& message) {
-  if (state_.format() < registry::format_of_events) return;
   const std::string run = going_on_.empty() ? run_id(record_.name, time) : going_on_.front();
   // The record may have forgotten a run that was retried since.
   if (!going_on_.empty() && std::ranges::count(record_.runs, run) == 0)
@@ -62,7 +57,6 @@ void Lateness::note(const char* kind, const char* reason, WallTime time,
 
 Metrics lateness_metrics(const ClusterState& state) {
   Metrics successes, overdue;
-  if (state.format() < registry::format_of_schedule_health) return successes;
   for (const auto& record : documents::schedules.all(state)) {
     const ScheduleHealth health = health_of(*record, state.jobs());
     const std::string label = "{schedule=\"" + record->name + "\"}";

@@ -278,7 +278,7 @@ void ServiceCore::fail(Round& round, const std::string& why) {
                          round.find(deployment.from) != nullptr;
   if (!goes_back) return end(round, DeploymentState::failed, why);
   ServiceRecord next = round.service;
-  go_back(state_, next, round.at.wall, why);
+  go_back(next, round.at.wall, why);
   save(round, next);
 }
 

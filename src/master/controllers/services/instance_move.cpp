@@ -11,7 +11,6 @@
 #include <utility>
 
 #include "api/model/evacuation.hpp"
-#include "api/model/format.hpp"
 #include "master/controllers/services/move_requests.hpp"
 #include "master/controllers/services/round.hpp"
 
@@ -157,7 +156,6 @@ class ServiceCore::InstanceMove final : public admin::MoveOwner {
     for (VolumeHome& home : moved.homes) {
       if (home.instance != move_.instance || home.agent != move_.from) continue;
       home.agent = move_.to;
-      if (core_.state_.format() < registry::format_of_volume_identities) continue;
       const master::VolumeReports* reports = round_.news.volumes;
       record_arrival(
           home, reports == nullptr ? nullptr : reports->find(AgentId(move_.from), home.volume));

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "api/model/image_volumes.hpp"
 #include "base/check.hpp"
 #include "master/controllers/services/round.hpp"
@@ -53,7 +52,7 @@ bool ServiceCore::check_volumes(Round& round) {
   const bool awaits_reports = std::ranges::any_of(stored.volumes.homes, is_unconfirmed);
   if (awaits_reports) round.wake(round.at.now + tuning_.silence_interval);
   const bool has_volumes = round.is_alone || round.is_ordered || awaits_reports;
-  if (!has_volumes || state_.format() < registry::format_of_volume_identities) return false;
+  if (!has_volumes) return false;
   if (round.are_homes_changing) return false;
   const Instances* version = round.find(round.goals.front().version);
   if (!stored.is_readable || version == nullptr) return false;
@@ -179,7 +178,6 @@ bool ServiceCore::give_up_homes(Round& round) {
   }
   logger_.warning("instances begin anew without their volumes", "service", round.name, "volumes",
                   stored.volumes.homes.size() - left.homes.size());
-  if (state_.format() < registry::format_of_volume_identities) return save(round, left);
   ServiceVolumes next = stored.volumes;
   for (VolumeHome& home : next.homes) {
     if (find_home(left, home.instance, home.volume) == nullptr)

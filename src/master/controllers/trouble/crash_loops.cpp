@@ -4,7 +4,6 @@
 #include <set>
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "base/reasons/sentences.hpp"
 #include "master/history/trouble.hpp"
 #include "master/state/event_rules.hpp"
@@ -75,7 +74,7 @@ void CrashLoops::on_crash(const TaskRecord& task, const TaskStatus& status,
                           const std::string& error) {
   const ClusterState& state = context_.state;
   const JobRecord* record = task.job ? find_active_service(state, task.job->job) : nullptr;
-  if (record == nullptr || state.format() < registry::format_of_events) return;
+  if (record == nullptr) return;
   Job& job = jobs_[record->spec.id];
   if (job.submitted_at != record->submitted_at) job = {.submitted_at = record->submitted_at};
   Instance& instance = job.instances[task.job->index];

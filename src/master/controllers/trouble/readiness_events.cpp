@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "master/history/trouble.hpp"
 #include "master/state/event_rules.hpp"
 
@@ -38,8 +37,7 @@ void ReadinessEvents::on_report(const TaskKey& key, const TaskStatus& status) {
 void ReadinessEvents::add(const TaskKey& key, const TaskStatus& status, const Unready& unready) {
   const ClusterState& state = context_.state;
   const TaskRecord* task = state.find(key);
-  if (task == nullptr || task->kill_requested || state.format() < registry::format_of_events)
-    return;
+  if (task == nullptr || task->kill_requested) return;
   EventFacts& event = pending_.emplace_back(registry::event_about(state, *task, status));
   event.kind = *status.ready ? task_ready : task_unready;
   if (*status.ready) event.message = "its readiness checks pass";

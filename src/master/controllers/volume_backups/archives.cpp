@@ -148,7 +148,6 @@ std::optional<ClusterCommand> next_archive_change(const ClusterState& state,
   const std::string key = key_of_backups(known.volume, known.identity.id);
   VolumeBackupHistory followed = known;
   follow_archives(followed, found);
-  fit_format(followed, state);
   if (auto command = protect_adopted(state, known, followed)) return command;
   const bool is_recorded = followed == known;
   // An archive is noted as missing before the history loses it, and until that has it again.

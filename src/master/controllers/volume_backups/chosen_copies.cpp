@@ -16,7 +16,6 @@ void record_chosen_copy(master::ControllerContext& context, const std::string& k
         if (core == nullptr || !documents::volume_backups.find(context.state, key)) return;
         const auto note = [&](VolumeBackupHistory& history) {
           note_chosen_copy(history, {context.state, core->volume_reports()});
-          fit_format(history, context.state);
         };
         if (auto command = documents::volume_backups.update(context.state, key, note, at.wall))
           context.propose(*std::move(command));

@@ -220,23 +220,6 @@ std::map<std::string, std::uint64_t> backup_space_of(const BackupFacts& facts,
   return space;
 }
 
-void fit_format(StoredVolumeBackup& backup, const ClusterState& state) {
-  if (state.format() >= format_of_backup_states) return;
-  backup.state = VolumeBackupState::unverified;
-  backup.checksum.clear();
-  backup.generation = backup.bypassed_by = 0;
-  backup.is_superseded = backup.is_left_over = backup.is_refused = false;
-}
-
-void fit_format(VolumeBackupHistory& history, const ClusterState& state) {
-  if (state.format() >= format_of_backup_states) return;
-  history.notes = {};
-  // Without its mark, a refused deletion would be tried for ever.
-  std::erase_if(history.expired, [](const StoredVolumeBackup& one) { return one.is_refused; });
-  for (StoredVolumeBackup& one : history.backups) fit_format(one, state);
-  for (StoredVolumeBackup& one : history.expired) fit_format(one, state);
-}
-
 void note_problem(VolumeBackupHistory& history, VolumeBackupObstacle obstacle, std::string text) {
   history.problem = std::move(text);
   history.notes.obstacle = obstacle;
@@ -276,7 +259,6 @@ void note_restore(VolumeBackupHistory& history, const ClusterState& state,
   history.agent = agent;
   history.restored = generation;
   note_problem(history, VolumeBackupObstacle::none, "");
-  fit_format(history, state);
 }
 
 // A move and a restore keep the id.

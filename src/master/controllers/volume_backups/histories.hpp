@@ -48,9 +48,6 @@ WallTime backed_up_at(const BackupFacts&, const VolumeBackupHistory&);
 std::map<std::string, std::uint64_t> backup_space_of(const BackupFacts&,
                                                      const VolumeBackupHistory&);
 
-// Clears the fields that the state's format does not allow. Call it before storing the record.
-void fit_format(StoredVolumeBackup&, const ClusterState&);
-void fit_format(VolumeBackupHistory&, const ClusterState&);
 // Finds the instance of a history that was adopted from a holder, or is older than its record.
 void attach_instance(VolumeBackupHistory&, const ClusterState&);
 // Empty if it is not known. A home keeps its former id until the empty volume is reported.

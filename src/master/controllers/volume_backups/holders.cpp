@@ -14,7 +14,7 @@ namespace {
 // The leader counts on from a number, and prints it as a time: this is in the year 9999.
 constexpr std::uint64_t backup_number_max = 253'400'000'000'000;
 
-// It is not part of the history, because version 1.0.0 stops the backups of one with a new field.
+// It is stored in a document of its own, beside the history.
 struct AdoptedCount {
   std::uint32_t keep = 0;  // The setting that it overrides. 0: there has been no policy yet.
   std::uint32_t count = 0;

@@ -37,7 +37,6 @@ class RecoveryPlanner {
         facts_{cluster.state, *cluster.news.volumes},
         request_(request),
         first_(history_to_restore(facts_, request.volume, request.id)),
-        has_steps_(state_.format() >= format_of_staged_restores),
         wish_{.at = request.at, .allow_older = request.allow_older} {}
 
   Result<VolumeRecovery> run() {
@@ -47,10 +46,6 @@ class RecoveryPlanner {
     if (done) done = check_loss_bound(state_, plan_, request_);
     if (done) done = check_restore_obstacles(cluster_, plan_);
     if (!done) return done.error();
-    if (!has_steps_) {
-      return VolumeRecovery{plan_.from,    plan_.to,     plan_.volumes,
-                            plan_.emptied, plan_.groups, plan_.instances};
-    }
     plan_.step = RestoreStep::staging;
     plan_.started_at = cluster_.at.wall;
     plan_.is_target_fixed = !request_.to.empty();
@@ -191,7 +186,6 @@ class RecoveryPlanner {
       identity.id = sha256_hex(history.volume + to_json(first_) +
                                std::to_string(cluster_.at.wall.time_since_epoch().count()))
                         .substr(0, 16);
-    fit_format(backup, state_);
     part.volumes.push_back({history.volume, std::move(identity), std::move(backup)});
     return true;
   }
@@ -210,9 +204,8 @@ class RecoveryPlanner {
       return reasons::no_backup
           .of("the restore of " + first_.volume + " also needs the volume " + volume +
               ", which has no " +
-              (is_lost ? "available backup" : "backup from before the first instance's") + "; " +
-              (has_steps_ ? "--allow-empty-for " + volume : "--allow-empty") +
-              " lets it start empty")
+              (is_lost ? "available backup" : "backup from before the first instance's") +
+              "; --allow-empty-for " + volume + " lets it start empty")
           .with("volume", volume)
           .as(Errc::failed);
     }
@@ -257,7 +250,7 @@ class RecoveryPlanner {
   }
 
   Result<void> consider_replicas(bool is_lost) {
-    const bool asks = request_.replicas == ReplicaRestore::ask && has_steps_ &&
+    const bool asks = request_.replicas == ReplicaRestore::ask &&
                       (is_lost || request_.source != wire::ExpectedSource::any);
     if (!asks && request_.replicas != ReplicaRestore::all) return {};
     std::map<std::string, VolumeRecovery> others;  // By agent.
@@ -359,7 +352,6 @@ class RecoveryPlanner {
   const BackupFacts facts_;
   const wire::RecoverVolumeRequest& request_;
   const History first_;
-  const bool has_steps_;
   BackupWish wish_;
   VolumeRecovery plan_;
   VolumeSet set_;

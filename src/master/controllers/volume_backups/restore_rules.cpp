@@ -178,7 +178,6 @@ class RestoreTurn {
       const auto mark = [&](VolumeBackupHistory& history) {
         for (StoredVolumeBackup& backup : history.backups) {
           if (backup.number == one.backup.number) backup.state = VolumeBackupState::damaged;
-          fit_format(backup, state_);
         }
       };
       auto change = documents::volume_backups.update(

@@ -100,12 +100,8 @@ VolumeBackupScheduler::VolumeBackupScheduler(master::ControllerContext& context)
 
 bool VolumeBackupScheduler::update(const std::string& volume, const std::string& key,
                                    const std::function<void(History&)>& change) {
-  const auto change_and_fit = [&](History& history) {
-    change(history);
-    fit_format(history, context_.state);
-  };
-  auto command = documents::volume_backups.update(context_.state, key, change_and_fit,
-                                                  context_.host.wall_now());
+  auto command =
+      documents::volume_backups.update(context_.state, key, change, context_.host.wall_now());
   if (!command) return false;
   context_.commit(volume, *std::move(command));
   return true;
@@ -195,7 +191,6 @@ void VolumeBackupScheduler::reconcile(const std::string& volume,
   if (!histories.empty() ||
       (lives.empty() && takes_backups(policy_of(state, uses_of(state, volume, "")).settings)))
     context_.keys.wake(volume, turn.at.now + review_interval);
-  if (state.format() < format_of_volume_backups) return;
   if (adopt(facts, volume, lives) || archives_.advance(facts, volume)) return;
   // Volumes of one name take turns, so the one that has waited longest comes first.
   std::multimap<std::uint64_t, std::string> by_age;
@@ -276,8 +271,7 @@ bool VolumeBackupScheduler::advance(const BackupFacts& facts, master::Core& core
   note_forgotten_forks(followed, facts);
   if (protect(stored.or_empty(), followed)) return true;
   if (!is_read) apply_retention(followed, facts, core.disk_quotas(), live);
-  if (!followed.expired.empty() && followed.expired != stored.or_empty().expired &&
-      facts.state.format() >= format_of_backup_states)
+  if (!followed.expired.empty() && followed.expired != stored.or_empty().expired)
     retries_[key].has_new_expiry = true;
   if (update(volume, key, [&](History& history) { history = followed; })) return true;
   if (is_replaced) return false;

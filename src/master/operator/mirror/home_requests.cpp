@@ -5,7 +5,6 @@
 
 #include "api/admin/request_policy.hpp"
 #include "api/model/caller.hpp"
-#include "api/model/format.hpp"
 #include "base/metrics/metrics.hpp"
 #include "master/operator/changes/instance_waits.hpp"
 #include "master/state/access_control.hpp"
@@ -19,7 +18,6 @@ constexpr Duration home_retry_pause = std::chrono::milliseconds(100);
 constexpr Duration resumed_wait_min = std::chrono::seconds(1);
 // The leader would answer a repeated sync twice. The watch notices a dead connection earlier.
 constexpr Duration mirror_sync_max = std::chrono::minutes(2);
-constexpr std::uint32_t format_of_impersonation = 11;  // Every leader knows such tokens.
 
 }  // namespace
 
@@ -54,8 +52,7 @@ void HomeRequests::on(Request request, Reply reply) {
   request.is_for_home = false;
   auto token = forwarding_token(request, host_.transport().uses_tls(),
                                 registry::AccessControl(state_).has_grants());
-  if (!token || state_.format() < format_of_impersonation ||
-      !admin::is_served_by_home(request.body))
+  if (!token || !admin::is_served_by_home(request.body))
     return handle_here_(std::move(request), std::move(reply));
   dispatch(std::make_shared<Open>(
       Open{std::move(request), std::move(reply), *std::move(token), host_.now()}));
@@ -75,7 +72,6 @@ void HomeRequests::dispatch(const Shared& open) {
   if (!master_.identify(request.caller)) return handle_here_(request, open->reply);
   if (!leader_) return hold(open);
   if (get == nullptr || get->ingress || !request.caller.token.empty() ||
-      state_.format() < registry::format_of_mirrors ||
       !is_for_discovery(state_, request.caller, *get))
     return forward(open, *leader_);
   if (!mirror_) {

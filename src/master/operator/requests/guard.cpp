@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "api/model/format.hpp"
 #include "api/wire/access_messages.hpp"
 #include "api/wire/receipt_messages.hpp"
 #include "base/bytes/sha256.hpp"
@@ -76,8 +75,7 @@ std::optional<ReceiptTerms> receipt_terms_of(const Request& request, const Clust
                                              const RequestTable& table) {
   const bool is_users_key = request.guard.is_users_key;
   const wire::ReceiptWish wish = request.guard.wish.value_or(wire::ReceiptWish());
-  if (state.format() < registry::format_of_receipts || (!is_users_key && !wish.wants_row))
-    return std::nullopt;
+  if (!is_users_key && !wish.wants_row) return std::nullopt;
   const bool is_brief = is_retry_key(request.guard);
   ReceiptTerms terms{
       .owner = short_sha256((is_brief ? "retries of " : "") + key_scope_of(request.caller)),
@@ -137,10 +135,6 @@ Result<Guard> guard_of(const Request& request, const ClusterState& state,
                        const RequestTable& table) {
   const wire::ChangeGuard& wanted = request.guard;
   if (wire::is_read_only(request.body)) return Guard();
-  if (state.format() < registry::format_of_guards) {
-    if (!wanted.is_users_key && !wanted.has_revision) return Guard();
-    return wire::old_format_error();
-  }
   if (wanted.wish && wanted.wish->note.size() > wire::receipt_note_size_max)
     return Error{Errc::too_large, "the note of a receipt has at most 256 KiB"};
   Guard guard{.receipt = receipt_of(request, request.caller), .is_users_key = wanted.is_users_key};

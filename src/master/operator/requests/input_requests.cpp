@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "api/model/caller.hpp"
-#include "api/model/format.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "api/model/lost_outputs.hpp"
 #include "api/model/uploads.hpp"
@@ -66,8 +65,7 @@ void put_upload_chunk(const Call& call, const wire::PutUploadChunk& put) {
   std::string problem = known == nullptr ? problem_of_upload_space(call.state, put.role) : "";
   if (!problem.empty()) return call.fail(Errc::too_large, std::move(problem));
   const auto owner = registry::share_owner(call.state, AccessObject{.role = put.role});
-  const bool is_subrole = owner.needs_share() && owner.team != put.role &&
-                          call.state.format() >= registry::format_of_shares;
+  const bool is_subrole = owner.needs_share() && owner.team != put.role;
   const std::string account = is_subrole ? sha256_hex(owner.team) : "";
   const Bytes value = encode_stored_chunk({call.at.wall, put.data.view(), account});
   if (known == nullptr &&

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "api/lists/amounts.hpp"
-#include "api/model/format.hpp"
 #include "api/model/importance.hpp"
 #include "api/rules/quota_names.hpp"
 #include "api/wire/resource_messages.hpp"
@@ -138,7 +137,7 @@ RequestNeeds needs_for(const Context&, const wire::SetQuotaRequest& set) {
 
 // A limit that an earlier version has set lacks this document, so an upgrade stops no task.
 void mark_disk_limit(const Call& call, const SetQuota& quota) {
-  if (call.request.is_dry_run || call.state.format() < registry::format_of_teams) return;
+  if (call.request.is_dry_run) return;
   const std::string name = registry::disk_quota_documents + quota.role;
   if (!quota.limit.contains("disk") || call.state.documents().contains(name)) return;
   call.effects.propose(SetDocument{

@@ -30,9 +30,7 @@ void perform_request(const Call& call) {
   if (auto fits = check_project(request.body, call.state, call.table); !fits)
     return call.reply(wire::Failure{fits.error()});
   const wire::RequestDescriptor descriptor = wire::describe_request(request.body);
-  const std::uint32_t format = call.state.format();
-  if (format < descriptor.leader_format ||
-      (!descriptor.effect.is_read_only && format < descriptor.format))
+  if (!descriptor.effect.is_read_only && call.state.format() < descriptor.format)
     return call.fail(wire::old_format_error());
   if (kind.perform != nullptr) return kind.perform(call);
   if (kind.answer != nullptr) return call.query();

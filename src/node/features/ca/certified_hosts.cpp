@@ -74,7 +74,7 @@ void CertifiedHosts::check() {
     if (pause_ != Duration() && gateway::serves_https(options.attributes)) {
       host_.logger().with_part("node").warning(
           "HTTPS clients cannot verify this agent under some of its hosts", "hosts", missing, "why",
-          "masters newer than 1.0 certify the address from which they see an agent, and names that "
+          "masters certify the address from which they see an agent, and names that "
           "they resolve to it, unless another machine of the cluster has them");
     }
   }

@@ -162,7 +162,7 @@ void IngressRunner::report() {
   if (report == reported_ && now < reported_at_ + ingress_report_interval) return;
   reported_ = report;
   reported_at_ = now;
-  // Earlier masters list routes instead; no service has this name.
+  // No service has this name, so the response lists no routes.
   const wire::GetInstances request{
       .service = "/", .exposed = true, .routes = true, .ingress = std::move(report)};
   send_ingress_report(ClientAccess::call_of(client_).detached(), request)

@@ -90,7 +90,6 @@ struct TransitionBuilder {
   }
 
   void note_old_copies(const std::vector<MigratedVolume>& volumes) {
-    if (state.format() < format_of_migration_details) return;
     for (const MigratedVolume& volume : volumes) {
       const VolumeCopy& copy = facts.volumes.at(AgentId(volume.from))->copies.at(volume.name);
       const OldVolumeCopy old{volume.name, volume.from, copy.identity.id};
@@ -133,7 +132,7 @@ struct TransitionBuilder {
     }
     if (is_fenced) {
       record.volumes = std::move(report->contents.volumes);
-      record.has_stopped = state.format() >= format_of_migration_details;
+      record.has_stopped = true;
     }
     save();
     return {};

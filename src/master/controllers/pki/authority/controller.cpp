@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 
-#include "api/model/format.hpp"
 #include "base/check.hpp"
 #include "master/needed_volumes.hpp"
 #include "master/state/revoked_users.hpp"
@@ -265,7 +264,6 @@ struct Round {
 
 Change next_change(const ClusterState& state, const Documents& documents,
                    const ControllerInput& input) {
-  if (state.format() < state_format_min) return std::nullopt;
   if (input.founder) {
     if (auto change = found_cluster(state, documents, *input.founder, input.now)) return change;
   }

@@ -14,7 +14,7 @@ class RenewalForwarder final : private runtime::SessionHandler {
  public:
   using SessionId = runtime::SessionId;
   using IsMaster = std::function<bool(SessionId)>;  // The lane itself verifies nobody.
-  // Gets none if the leader has not responded, as one of release 1.0 never does.
+  // Gets none if the leader has not responded.
   using Respond = std::function<void(SessionId agent, std::optional<Response>)>;
 
   RenewalForwarder(runtime::Transport&, IsMaster, Respond);

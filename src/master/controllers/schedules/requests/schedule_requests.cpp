@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "api/calendar/times.hpp"
-#include "api/model/format.hpp"
 #include "api/wire/schedule_messages.hpp"
 #include "base/reasons/reasons.hpp"
 #include "master/controllers/schedules/changes.hpp"
@@ -88,10 +87,6 @@ void started_jobs(const ClusterState& state, const wire::ChangeScheduleRequest& 
 }  // namespace
 
 void create_schedule(const Call& call, const wire::DeployRequest& deploy) {
-  // The descriptor cannot check this, because the codec does not link the calendar.
-  const auto times = schedules::Times::parse(deploy.schedule);
-  if (times && !times->is_plain() && call.state.format() < registry::format_of_iso_schedules)
-    return call.fail(wire::old_format_error());
   call.change_document(document_of_schedule(deploy.job.name), "schedule " + deploy.job.name,
                        [&state = call.state, deploy, by = call.request.who, at = call.at.wall](
                            const DocumentRecord* document) -> Result<ChangedDocument> {
