@@ -15,6 +15,7 @@ from unittest import mock
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.path.insert(0, os.path.join(ROOT, "tools", "check.d"))
 import coroutines
+import formats
 import layers
 import messages
 import names
@@ -303,6 +304,21 @@ class Messages(Tree):
             self.put(messages.SENTENCES, code)
             self.put("src/base/b.cpp", 'error.reason == reasons::no_agents && name.starts_with("web")')
             self.expect(messages.check(self.root), "src/base/a.cpp:1")
+
+
+class Formats(Tree):
+    def test_only_two_places_may_know_an_old_format(self) -> None:
+        self.put(formats.RULES, "inline constexpr std::uint32_t format_of_gangs = 10;")
+        self.put("src/master/b.cpp", """
+            // It has not used format_of_gangs since format >= 12.
+            constexpr std::uint32_t format_of_news = 13;
+            bool is_new = state.format() >= format_of_news && descriptor.format == 0;
+            """)
+        for code in ("a = b >= registry::format_of_gangs;", "constexpr int format_of_own = 11;",
+                     "if (state.format() < 12) return;", "return {.format = 10U};"):
+            for path in "src/master/a.cpp", "src/master/state/a.cpp", "src/formats/backups/a.cpp":
+                self.put(path, code)
+            self.expect(formats.check(self.root), "src/master/a.cpp:1")
 
 
 class Coroutines(unittest.TestCase):
