@@ -664,7 +664,7 @@ struct ChangeGuard {
   isUsersKey @1 :Bool;
   hasRevision @2 :Bool;
   revision @3 :UInt64;
-  wish @4 :ReceiptWish;           # Older masters ignore it, and send the plain response.
+  wish @4 :ReceiptWish;
 }
 
 struct ReceiptWish {
@@ -689,7 +689,7 @@ struct Receipt {
 
 struct AdminMessage {
   id @0 :UInt64;
-  guard @114 :ChangeGuard;        # Masters ignore it before format 10 of the state.
+  guard @114 :ChangeGuard;
   token @66 :Text;                # Proves who the sender is, instead of its certificate.
   at @41 :Spec.Endpoint;          # For a node's own socket: the process to ask. Absent: the node.
   atAgent @115 :Text;              # Not empty: `at` is the endpoint of the agent with this id.

@@ -33,7 +33,7 @@ struct RegisterAgentRequest {
   version @16 :Text;
   certificate @17 :Spec.CertificateExpiry;
   network @18 :Registry.AgentNetwork;
-  # Replaces `network` without root. Earlier masters would take its addresses for cluster-wide ones.
+  # Replaces `network` without root. Its addresses are not cluster-wide.
   localNetwork @19 :Registry.AgentNetwork;
   fenceAfter @20 :Int64;          # Microseconds.
   acceptsHome @21 :Bool;

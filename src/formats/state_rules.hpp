@@ -39,5 +39,6 @@ inline constexpr std::uint32_t format_of_drain_times = 12;
 inline constexpr std::uint32_t format_of_team_records = 12;
 inline constexpr std::uint32_t format_of_backup_states = 12;
 inline constexpr std::uint32_t format_of_staged_restores = 12;
+inline constexpr std::uint32_t format_of_framework_projects = 12;
 
 }  // namespace cluster::registry

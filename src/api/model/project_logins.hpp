@@ -17,8 +17,7 @@ struct ProjectLogins {
   bool cluster_has_logins = false;  // Then images that release 1.1 has cached may be private.
 };
 
-// Agents of release 1.0 find only the cluster's logins in the result. They would share a private
-// image with all projects.
+// A reader that takes the result for a file of `docker login` finds only the cluster's logins.
 std::string with_project_logins(std::string_view clusters_file, const ProjectLogins&);
 ProjectLogins project_logins_in(std::string_view joined);
 

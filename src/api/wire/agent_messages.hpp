@@ -179,12 +179,11 @@ struct AccessQuery {
   TaskId reader{};
   std::string volume{};  // The caller is an agent that copies this volume, which moves to it.
   // It concerns stored data of this job, which the masters may have forgotten. Without a role, they
-  // look up the task or else the job. Older masters decide by `task` alone.
+  // look up the task or else the job.
   std::string job{};
   std::string role{};
   bool is_filter = false;  // The caller has not named this object, so a refusal is not audited.
   // The caller wants to see or manage this volume, which has `role`, or to see any (`any_job`).
-  // Older masters require `right` for the whole cluster.
   std::string stored_volume{};
   bool enters_task = false;  // The request reads files with the privileges of the task.
   // If set, the agent has admitted this change, and only reports it for the audit trail.
@@ -203,7 +202,7 @@ struct AccessVerdict {
   std::vector<Endpoint> masters{};        // Only without an id: the current ones.
   bool is_verified =
       false;  // The leader has examined the token. Earlier ones do that only with grants.
-  ImageAllowance image_allowance{};  // Only on request. Earlier masters set no limit.
+  ImageAllowance image_allowance{};  // Only on request.
   friend bool operator==(const AccessVerdict&, const AccessVerdict&) = default;
 };
 

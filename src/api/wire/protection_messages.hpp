@@ -23,7 +23,7 @@ struct GetVolumeProtection {
 
 // Says in which state the sender has seen the volume's agent. The request fails in another one.
 enum class ExpectedSource : std::uint8_t {
-  any = 0,  // As in version 1.0: `force` alone lets one live replica go back.
+  any = 0,  // `force` alone lets one live replica go back.
   lost = 1,
   connected = 2,
 };
@@ -68,7 +68,7 @@ struct RecoveryStatus {
   std::vector<std::string> emptied{};
   bool has_ended = false;
   std::string problem{};
-  VolumeRestoreInfo restore{};  // Leaders of version 1.0 leave it empty.
+  VolumeRestoreInfo restore{};
   CLUSTER_FIELDS(key, hostname, volumes, emptied, has_ended, problem, restore)
   friend bool operator==(const RecoveryStatus&, const RecoveryStatus&) = default;
 };

@@ -29,7 +29,7 @@ enum class ScheduleAction : std::uint8_t {
 struct ChangeScheduleRequest {
   std::string name{};
   ScheduleAction action = ScheduleAction::pause;
-  // For `run`, the response is ScheduleRows with only that run. Older masters send Done.
+  // For `run`, the response is ScheduleRows with only that run.
   bool wants_run = false;
   CLUSTER_FIELDS(name, action, wants_run)
   friend bool operator==(const ChangeScheduleRequest&, const ChangeScheduleRequest&) = default;

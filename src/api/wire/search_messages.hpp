@@ -1,5 +1,5 @@
 // Requests for which the leader searches and counts tasks, so that no response grows with the
-// cluster. For older masters, clients compute the same from `GetTasks`.
+// cluster.
 #pragma once
 
 #include <cstddef>

@@ -35,8 +35,7 @@ struct GetServices {
   std::uint64_t after = 0;  // With a name: responds once the service's revision exceeds this.
   Duration wait{};          // ... or after this time.
   bool volumes = false;     // Also says where their volumes are, and those of removed services.
-  // Masters of version 1.0 ignore the rest, and send all rows.
-  std::string project{};  // Only its rows. Empty: all projects.
+  std::string project{};    // Only its rows. Empty: all projects.
   bool paged = false;
   std::string first{};  // It is `next` of the page before.
   CLUSTER_FIELDS(name, after, wait, volumes, project, paged, first)
@@ -56,7 +55,7 @@ struct DeployRequest {
   std::string image_problem{};
   // A new schedule also gets a run for a time that has passed by at most this much.
   Duration start_grace{};
-  bool wants_version = false;  // For a service, the response is Deployed. Older masters send Done.
+  bool wants_version = false;  // For a service, the response is Deployed.
   bool is_forced = false;      // Instances may be stopped for a version that cannot fit.
   // For `TaskSettings::image_volumes`: the `image_volumes_text` of the image, or any other text if
   // its volumes are unknown. Empty: the leader looks them up.
@@ -109,7 +108,7 @@ struct ChangeServiceRequest {
   std::uint64_t size = 0;      // In bytes.
   bool wants_version = false;  // If the service's record is changed, the response is Deployed.
   std::string reason{};  // For `scale` and `remove`: it is appended to `ScalingDecision::why`.
-  ScalingCause cause = ScalingCause::other;  // For `scale`. Masters of version 1.0 ignore it.
+  ScalingCause cause = ScalingCause::other;  // For `scale`.
   CLUSTER_FIELDS(name, action, number, is_forced | named("force"), volume, size, wants_version,
                  reason, cause)
   friend bool operator==(const ChangeServiceRequest&, const ChangeServiceRequest&) = default;

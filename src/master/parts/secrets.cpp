@@ -142,7 +142,7 @@ void send_task(Timestamp at, const Parts& parts, const TaskRecord& task, bool is
     run.secrets = *std::move(secrets);
   }
   if (!credentials.empty()) {
-    // The task itself may use the cluster's secret, and earlier agents know only that name.
+    // The task itself may use the cluster's secret under its own name.
     const bool is_of_team = !registry::team_of_pull(parts.state, project, role).empty();
     if (!is_of_team) {
       const Bytes common =

@@ -20,9 +20,6 @@
 namespace cluster::registry {
 namespace {
 
-// Earlier masters would take such a framework for one of the default project.
-constexpr std::uint32_t format_of_framework_projects = 12;
-
 struct FrameworkTeam {
   std::string project{};  // It is empty for the default project.
   std::string role{};
