@@ -21,6 +21,7 @@
 #include "api/wire/member_messages.hpp"
 #include "api/wire/volume_messages.hpp"
 #include "api/wire/without_projects.hpp"
+#include "base/reasons/sentences.hpp"
 #include "base/task/setting_checks.hpp"
 #include "base/task/spec_rules.hpp"
 
@@ -146,7 +147,7 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
       return serve_admitted(session, id, caller, body);
     }
     if (is_new) started_[session].erase(body.get<wire::StartExec>().session);
-    refuse(session, id, Errc::permission, refusal);
+    answer(session, id, wire::Failure{reasons::denial_error(refusal)});
   });
   if (!needs_host) return gate_.check(std::move(query), std::move(on_verdict));
   wire::AccessQuery for_host = query;
@@ -164,7 +165,8 @@ void AdminService::serve_admitted(runtime::SessionId session, std::uint64_t id,
   questions_ += 1;
   auto upload = [this, session, id, body](const wire::AccessVerdict& verdict) {
     if (!sessions_.contains(session)) return;
-    if (!verdict.refusal.empty()) return refuse(session, id, Errc::permission, verdict.refusal);
+    if (!verdict.refusal.empty())
+      return answer(session, id, wire::Failure{reasons::denial_error(verdict.refusal)});
     images_->serve_upload(body, verdict.image_allowance, answerer(session, id));
   };
   gate_.check_image_upload(caller, lifeline_.guard(std::move(upload)));

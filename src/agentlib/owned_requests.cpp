@@ -8,6 +8,7 @@
 #include "agentlib/storage/identity_files.hpp"
 #include "api/wire/monitor_messages.hpp"
 #include "api/wire/volume_messages.hpp"
+#include "base/reasons/sentences.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster::agentlib {
@@ -85,7 +86,7 @@ void OwnedRequests::authorise(const Caller& caller, const wire::AdminBody& reque
   gate_.check(query, lifeline_.guard([this, query, request, is_list, serve,
                                       answer](const std::string& refusal) {
     if (refusal.empty()) return serve(answer);
-    if (AccessGate::is_undecided(refusal)) return answer(Error{Errc::permission, refusal});
+    if (AccessGate::is_undecided(refusal)) return answer(reasons::denial_error(refusal));
     if (is_list) return authorise_list(query, request, serve, answer);
     authorise_change(query, request, serve, answer);
   }));
@@ -102,7 +103,7 @@ void OwnedRequests::authorise_list(wire::AccessQuery query, const wire::AdminBod
   (request.is<wire::GetUsage>() ? query.job : query.stored_volume) = wire::any_job;
   query.is_filter = false;
   gate_.check(std::move(query), [serve, answer, filtered](const std::string& refusal) {
-    refusal.empty() ? serve(filtered) : answer(Error{Errc::permission, refusal});
+    refusal.empty() ? serve(filtered) : answer(reasons::denial_error(refusal));
   });
 }
 
@@ -125,7 +126,7 @@ void OwnedRequests::authorise_change(wire::AccessQuery query, const wire::AdminB
   const auto conclude = [serve, answer](const Result<AccessGate::Refusals>& refusals) {
     if (!refusals) return answer(refusals.error());
     for (const std::string& refusal : *refusals) {
-      if (!refusal.empty()) return answer(Error{Errc::permission, refusal});
+      if (!refusal.empty()) return answer(reasons::denial_error(refusal));
     }
     serve(answer);
   };

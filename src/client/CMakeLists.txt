@@ -6,7 +6,7 @@ endforeach()
 
 # These calls span features, or only serve tools.
 file(GLOB tools CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
-     applications/*.cpp doctor/*.cpp gateway/*.cpp history/*.cpp recovery/*.cpp)
+     applications/*.cpp doctor/*.cpp gateway/*.cpp history/*.cpp recovery/*.cpp ../formats/applications/*.cpp)
 list(TRANSFORM features PREPEND cluster_client_)
 cluster_layer(client COLD LINK ${features} cluster_client_advice cluster_lists cluster_transfers NEEDS fmt json
               SOURCES ${tools} json/calls.cpp json/description.cpp json/error_json.cpp json/table.cpp)

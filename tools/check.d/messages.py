@@ -33,14 +33,14 @@ ALLOWED: dict[str, dict[str, int]] = {
         "src/agentlib/volumes/csi/external_volumes.cpp": 1, "src/master/state/revisions.cpp": 1,
         "src/master/controllers/services/plans/plan.cpp": 1},
 }
-SENTENCES = "src/base/reasons/sentences.cpp"
+SENTENCES = ("src/base/reasons/sentence", "src/formats/sentences/")
 
 
 def check(root: str) -> list[str]:
     allowed = {path: count for files in ALLOWED.values() for path, count in files.items()}
     problems = []
     for path in tree.cpp_files_to_check(root):
-        if not path.startswith(("src/", "apps/", "bindings/")) or path.startswith("src/sim/") or path == SENTENCES:
+        if not path.startswith(("src/", "apps/", "bindings/")) or path.startswith("src/sim/") or path.startswith(SENTENCES):
             continue
         text = tree.read(root, path)
         found = list(SEARCH.finditer(text))

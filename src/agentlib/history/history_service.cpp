@@ -8,6 +8,7 @@
 #include "agentlib/history/output_search.hpp"
 #include "agentlib/model.hpp"
 #include "api/model/job_task_ids.hpp"
+#include "base/reasons/sentences.hpp"
 #include "base/task/setting_checks.hpp"
 
 namespace cluster::agentlib {
@@ -67,7 +68,7 @@ void HistoryService::serve(const Caller& caller, const wire::AdminBody& request,
   wire::AccessQuery anything;
   anything.job = wire::any_job;
   check(query, {anything}, [this, query](const Refusals& refusals) {
-    if (!refusals.front().empty()) return query->answer(Error{Errc::permission, refusals.front()});
+    if (!refusals.front().empty()) return query->answer(reasons::denial_error(refusals.front()));
     if (query->request.is<wire::SearchLogs>()) return search(query);
     if (query->request.is<wire::ListLoggedTasks>()) return list_tasks(query);
     recorder_.refresh([this, query] { read_usage(query); });

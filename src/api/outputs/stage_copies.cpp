@@ -20,6 +20,7 @@
 #include "base/files/whole_file.hpp"
 #include "base/files/worker.hpp"
 #include "base/random.hpp"
+#include "base/reasons/sentences.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster::agentlib {
@@ -127,7 +128,7 @@ Result<void> pass_on_stream(const AskAgent& ask, const FilePull& pull, std::uint
     if (!part->ended) continue;
     if (!part->problem.empty()) return Error{Errc::unreachable, part->problem};
     if (part->exit == TaskExit{}) return {};
-    return Error{Errc::failed, last_complaint(errors)};
+    return reasons::complaint_error(last_complaint(errors));
   }
 }
 

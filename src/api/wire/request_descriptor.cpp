@@ -7,7 +7,7 @@
 
 #include "api/wire/admin_messages.hpp"
 #include "base/check.hpp"
-#include "base/reasons/sentences.hpp"
+#include "base/reasons/reasons.hpp"
 #include "cluster/project_names.hpp"
 
 namespace cluster::wire {
@@ -76,8 +76,7 @@ Error old_format_error() {
 }
 
 TypedReason typed_reason_of(const TaskRow& row) {
-  if (row.why.empty()) return row.status.detail();
-  return row.why_typed.empty() ? reasons::of_waiting_task(row.why) : row.why_typed;
+  return row.why.empty() ? row.status.detail() : row.why_typed;
 }
 
 bool is_read_only(const AdminBody& body) { return describe_request(body).effect.is_read_only; }

@@ -136,9 +136,9 @@ struct TaskRow {
   WallTime launched_at{};
   TaskStanding standing{};    // A framework's task has the role of the framework, and no class.
   std::uint32_t address = 0;  // On the task network; 0: none.
-  TypedReason why_typed{};    // Masters of version 1.0 leave it empty.
-  std::string input{};        // See `shown_input`.
-  AgentId holder{};           // It has the log, if the job keeps files of this ended task.
+  TypedReason why_typed{};
+  std::string input{};  // See `shown_input`.
+  AgentId holder{};     // It has the log, if the job keeps files of this ended task.
   std::string holder_address{};
   bool is_agent_gone = false;
   CLUSTER_FIELDS(key, name, agent | may_be_empty, hostname, agent_endpoint, resources, status, job,

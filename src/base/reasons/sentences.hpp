@@ -1,6 +1,5 @@
-// The only place that reads our own sentences (`tools/check messages`). It serves peers of version
-// 1.0, which send no reasons, and records whose released formats store only a sentence. The words
-// that it looks for are therefore part of those formats.
+// The only functions that read our own sentences (`tools/check messages`). Some messages and stored
+// records have only a sentence, so the words that these look for are part of their formats.
 #pragma once
 
 #include <cstdint>
@@ -10,33 +9,35 @@
 #include "base/reasons/reasons.hpp"
 
 namespace cluster {
-struct ChangePlan;
 struct ScalingDecision;
 enum class ScalingCause : std::uint8_t;
 }  // namespace cluster
 
 namespace cluster::reasons {
 
-TypedReason of_error(const Error&);  // Returns its own reason, if it has one.
+// Returns its own reason, if it has one. Only for 1.1.0: its agents send denials without a reason.
+// Delete this function, and read `Error::reason` in its place.
+TypedReason of_error(const Error&);
 // Returns the error for a response that has a denial as a sentence.
 Error denial_error(std::string denial);
-TypedReason of_waiting_task(std::string_view why);
-// `word` and `message` are those of a `TaskStatus`.
-TypedReason of_status(std::string_view word, std::string_view message);
+// Returns the error for the last complaint of a helper that has failed to send files.
+Error complaint_error(std::string complaint);
 TypedReason of_exec_end(std::string_view problem);
 
 // Returns the text of a denial for the audit log.
 std::string without_advice(std::string_view denial);
 // Rewords a denial for the users of a program that selects projects with another option.
 std::string with_project_option(std::string denial, std::string_view option);
-// Returns why the task was restarted in place; empty if its message counts no restart.
-std::string before_restart(std::string_view message);
 
 // True if the allocator explains that a framework has refused offers.
 bool is_about_filtered_offers(std::string_view why);
 
-// Adds `image_digests` and `refusal`, which masters of version 1.0 do not send.
-void complete_plan(ChangePlan&);
+// The following ones read stored records, and are defined in src/formats/sentences.
+
+// `word` and `message` are those of a `TaskStatus`.
+TypedReason of_status(std::string_view word, std::string_view message);
+// Returns why the task was restarted in place; empty if its message counts no restart.
+std::string before_restart(std::string_view message);
 // Returns its own cause, if it has one. Before state format 12, only the end of `why` tells it.
 ScalingCause cause_of_scaling(const ScalingDecision&);
 std::string_view ending_for(ScalingCause);  // Returns that end.

@@ -157,6 +157,20 @@ Result<void> remove_for_renewal(const Client& client, const std::string& service
 
 }  // namespace
 
+Result<std::set<std::string>> added_image_volumes(const Client& client, const JobSpec& job) {
+  const auto plan = client.plan(job).get();
+  if (!plan) return plan.error();
+  std::vector<std::string> paths;
+  for (const SpecChange& change : plan->changes) {
+    const std::string_view first = "volumes[/";
+    if (!change.before.empty() || !change.field.starts_with(first) ||
+        !change.field.ends_with("].target"))
+      continue;
+    paths.push_back(change.field.substr(first.size(), change.field.rfind(']') - first.size()));
+  }
+  return unmounted_volumes(paths, job.stages.front().settings);
+}
+
 Result<void> mount_covered_volumes(ApplicationRun& run) {
   for (ApplicationJob& job : run.spec.jobs) {
     TaskSettings& tasks = job.spec.stages.front().settings;

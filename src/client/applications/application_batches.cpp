@@ -5,6 +5,7 @@
 #include "base/bytes/sha256.hpp"
 #include "client/applications/application_run.hpp"
 #include "client/transfers/uploads.hpp"
+#include "formats/applications/earlier_applications.hpp"
 
 namespace cluster::calls {
 namespace {

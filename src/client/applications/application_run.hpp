@@ -94,12 +94,18 @@ Result<void> note_dependencies(ApplicationRun&);
 std::string unknown_order_warning(const std::map<std::string, std::string>& notes);
 // Returns the keys and texts of the jobs' notes, dependents first.
 std::vector<std::pair<std::string, std::string>> job_notes_in_stop_order(const ApplicationRun&);
+// Applies `install_only` and `upgrade_only`.
+Result<void> select_due_jobs(ApplicationRun&);
+// Makes further deployments count as upgrades.
+Result<void> complete_installation(ApplicationRun&);
 // Applies `only` and `one_time`.
 Result<void> select_requested_jobs(ApplicationRun&);
 Result<void> report_one_time_batch(ApplicationRun&, const ApplicationJob&);
 
 // anonymous_volumes.cpp
 
+// Returns the paths at which a deployment would add volumes of the image.
+Result<std::set<std::string>> added_image_volumes(const Client&, const JobSpec&);
 // Adds a volume for each VOLUME of an image that lies below a mounted directory of this machine.
 Result<void> mount_covered_volumes(ApplicationRun&);
 // Removes the services that have such volumes, and deletes these. The jobs must have their notes.
@@ -137,15 +143,6 @@ struct BatchStart {
 Result<BatchStart> start_batch(ApplicationRun&, const ApplicationJob&, JobSpec);
 // Returns the id of the batch that has succeeded with this spec, or an empty one.
 Result<std::string> unchanged_batch(const ApplicationRun&, const ApplicationJob&, const JobSpec&);
-
-// earlier_conversions.cpp
-
-// Returns the paths at which a deployment would add volumes of the image.
-Result<std::set<std::string>> added_image_volumes(const Client&, const JobSpec&);
-// True if an earlier version has made the batch of the same files, so it does the job's work.
-Result<bool> is_served_by_batch(const ApplicationRun&, const JobSpec& packed, const JobInfo& batch);
-// Fails if a service of an earlier version has data in a VOLUME of its image, but in no volume.
-Result<void> check_unsaved_files(ApplicationRun&);
 
 // application_builds.cpp
 
@@ -225,7 +222,7 @@ void report_urls(const ApplicationRun&, const JobSpec& service, const std::strin
 // Keeps a volume when a Compose file adds or drops the prefix that Docker gives its name.
 Result<void> keep_volume_spellings(ApplicationRun&);
 
-// earlier_deployments.cpp
+// project_volumes.cpp
 
 // Returns the project's volumes, also those that the masters know on silent agents. Null: the
 // caller may not list them.
@@ -233,17 +230,5 @@ Result<const VolumeList*> project_volumes(ApplicationRun&);
 // Call this before concluding that the project lacks a volume. Unless the deployment is forced, it
 // fails if a silent agent has had volumes of the project.
 Result<void> check_volumes_known(ApplicationRun&, const std::string& missing);
-
-// Deals with data that an earlier version has stored in a volume which a claim template replaces.
-// A single instance keeps that volume. With several, it fails unless the deployment is forced.
-Result<void> keep_replaced_volumes(ApplicationRun&);
-// Replaces a `sub_path` by the separate volume in which an earlier version has stored its data.
-Result<void> keep_separate_volumes(ApplicationRun&);
-// Lets a single instance keep the host name under which it has stored its data.
-Result<void> keep_host_names(ApplicationRun&);
-// Applies `install_only` and `upgrade_only`.
-Result<void> select_due_jobs(ApplicationRun&);
-// Makes further deployments count as upgrades.
-Result<void> complete_installation(ApplicationRun&);
 
 }  // namespace cluster::calls

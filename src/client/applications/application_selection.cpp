@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "api/model/service_volumes.hpp"
@@ -66,6 +67,14 @@ void drop_service_addresses(StageSpec& stage) {
   stage.instances = 1;
 }
 
+// The project has this note until the first deployment of the application has succeeded.
+std::string installing_note_of(const ApplicationRun& run) {
+  // An installation may have begun before the project was shared.
+  const std::string plain = "application.installing";
+  const bool is_resumed = run.notes.contains(plain) && run.foreign_jobs.empty();
+  return run.shares_project && !is_resumed ? plain + "." + run.application : plain;
+}
+
 }  // namespace
 
 Result<void> check_selection(const ApplicationSpec& spec, const ApplicationOptions& options) {
@@ -117,7 +126,7 @@ std::string unknown_order_warning(const std::map<std::string, std::string>& note
   }
   if (services < 2 || unknown.empty()) return "";
   return "any `depends_on` of " + unknown +
-         " is ignored, because release 1.0 did not store it; `cluster deploy` of the same files "
+         " is ignored, because the project has no record of it; `cluster deploy` of the same files "
          "stores it";
 }
 
@@ -206,6 +215,35 @@ Result<void> report_one_time_batch(ApplicationRun& run, const ApplicationJob& jo
   if (!pinned) return pinned.error();
   run.report({.name = job.spec.name, .text = "prepared", .batch = *std::move(pinned)});
   return {};
+}
+
+Result<void> select_due_jobs(ApplicationRun& run) {
+  const bool is_installing = run.notes.contains(installing_note_of(run)) || !run.has_noted_jobs();
+  std::set<std::string> left_out;
+  for (const ApplicationJob& job : run.spec.jobs) {
+    const auto note = run.notes.find(std::string(job_note_prefix) + job.spec.name);
+    const bool has_succeeded =
+        note != run.notes.end() && note->second.find(" succeeded ") != std::string::npos;
+    if (!(job.upgrade_only && is_installing) && !(job.install_only && has_succeeded)) continue;
+    left_out.insert(job.spec.name);
+    run.spec.inactive.push_back(job.spec.name);
+    run.report({.kind = ApplicationEventKind::unchanged,
+                .name = job.spec.name,
+                .text = has_succeeded ? "has run at the installation" : "runs only at upgrades"});
+  }
+  std::erase_if(run.spec.jobs, [&](const auto& job) { return left_out.contains(job.spec.name); });
+  for (ApplicationJob& job : run.spec.jobs)
+    std::erase_if(job.after, [&](const auto& other) { return left_out.contains(other.name); });
+  if (!is_installing || left_out.empty()) return {};
+  return run.set_notes({{installing_note_of(run), "true"}});
+}
+
+Result<void> complete_installation(ApplicationRun& run) {
+  return run.steps.run({{.is_done = [&] { return !run.notes.contains(installing_note_of(run)); },
+                         .run =
+                             [&] {
+                               return run.set_notes({{installing_note_of(run), ""}});
+                             }}});
 }
 
 }  // namespace cluster::calls

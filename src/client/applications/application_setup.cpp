@@ -16,6 +16,7 @@
 #include "client/steps/problems.hpp"
 #include "client/teams/kept_volumes.hpp"
 #include "client/teams/mounts/local_mounts.hpp"
+#include "formats/applications/earlier_applications.hpp"
 
 namespace cluster::calls {
 namespace {

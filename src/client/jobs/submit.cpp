@@ -12,7 +12,6 @@
 #include "api/wire/input_messages.hpp"
 #include "api/wire/member_messages.hpp"
 #include "api/wire/task_messages.hpp"
-#include "base/reasons/sentences.hpp"
 #include "client/jobs/job_finder.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
@@ -30,8 +29,6 @@ bool has_local_uploads(const JobSpec& spec) {
 
 Error upload_error(Error error) {
   error.context = "cannot upload the job's files: " + error.context;
-  if (reasons::of_error(error) == reasons::session_closed)
-    error.context += "; masters of a version without uploads do that";
   error.outcome = Outcome::not_applied;  // Chunks without a job have no effect.
   return error;
 }

@@ -46,11 +46,8 @@ Op<void> ExecChannel::open(Call call, wire::TaskRow task) {
   }
   if (call.ended()) static_cast<void>(co_await close(call));
   Error error = started.error();
-  if (error.code == Errc::unreachable) {
-    const bool was_refused = reasons::of_error(error) == reasons::session_closed;
-    error.context += was_refused ? "; it may be older than this program and not know this command"
-                                 : "; `cluster agents` shows whether the agent runs";
-  }
+  if (error.code == Errc::unreachable)
+    error.context += "; `cluster agents` shows whether the agent runs";
   co_return error;
 }
 

@@ -19,7 +19,7 @@
 #include "base/files/file_stream.hpp"
 #include "base/files/own_tree.hpp"
 #include "base/files/owned_file.hpp"
-#include "base/reasons/sentences.hpp"
+#include "base/reasons/reasons.hpp"
 #include "base/text/lower_case.hpp"
 #include "cluster/text.hpp"
 
@@ -111,7 +111,6 @@ Result<std::size_t> copy_outputs(const OutputAgents& agents, const JobRecord& jo
       continue;
     }
     Error error = copied.error();
-    error.reason = reasons::of_error(error);
     const bool is_away = from.agent.empty() || error.code == Errc::unreachable;
     if (!is_away && error.reason != reasons::outputs_removed) return error;
     if (is_away) away.insert(agent);

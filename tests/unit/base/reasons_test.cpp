@@ -17,7 +17,7 @@ TEST_CASE("one row makes a sentence and its reason, whatever the values contain"
   CHECK(reworded(error, "other words").reason == error.reason);
 }
 
-TEST_CASE("the errors and waiting tasks of version 1.0 get reasons", "[base][reasons]") {
+TEST_CASE("errors that arrive as sentences get reasons", "[base][reasons]") {
   CHECK(of_error({Errc::permission, "bob lacks the right \"kill\" for role web"}) ==
         TypedReason{"missing_right", {{"right", "kill"}}});
   CHECK(of_error(
@@ -28,10 +28,8 @@ TEST_CASE("the errors and waiting tasks of version 1.0 get reasons", "[base][rea
   CHECK(of_error({Errc::unsupported, "the cluster's state can't hold this yet: it can"}).name ==
         "format_too_old");
   CHECK(of_error({Errc::invalid_argument, "the right \"x\" closed the session"}).empty());
-  CHECK(of_waiting_task("needs cpus:9; the largest agent has cpus:2").name == "no_agent_fits");
-  CHECK(of_waiting_task("starts again in 3.2 s after exit code 1") ==
-        restart_delay("3.2", "exit code 1").reason);
-  CHECK(of_waiting_task("waits for stage a (1 of 2 tasks left)").name == "stage_pending");
+  CHECK(complaint_error("cat: the task's files are not kept any more").reason == outputs_removed);
+  CHECK(complaint_error("the disk is full").reason.empty());
 }
 
 TEST_CASE("a stored status has a reason with values", "[base][reasons]") {
@@ -54,19 +52,12 @@ TEST_CASE("a stored status has a reason with values", "[base][reasons]") {
   CHECK(detail("", "exited with code 0").empty());
 }
 
-TEST_CASE("the scalings and plans of release 1.0 are understood", "[base][reasons]") {
+TEST_CASE("a stored scaling has its cause in its sentence", "[base][reasons]") {
   using enum ScalingCause;
   CHECK(cause_of_scaling({.why = "version 2 is rolled back"}) == rollback);
   CHECK(cause_of_scaling({.why = "requested by ann until the project starts"}) == project_stop);
   CHECK(cause_of_scaling({.why = "requested by ann"}) == other);
   CHECK(cause_of_scaling({.why = "it is rolled back", .cause = project_stop}) == project_stop);
-
-  ChangePlan plan{.summary = "no room. If forced, 1 task starts",
-                  .changes = {{.field = "digest[db:1]", .after = "\"sha256:12\""},
-                              {.field = "digest[web]", .after = "\"varies\""}}};
-  complete_plan(plan);
-  CHECK(plan.refusal == "no room");
-  CHECK(plan.image_digests == std::map<std::string, std::string>{{"db:1", "sha256:12"}});
 }
 
 }  // namespace cluster::reasons

@@ -1,5 +1,6 @@
 #include "client/tasks/log_reader.hpp"
 
+#include "base/reasons/reasons.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::calls {
@@ -164,9 +165,11 @@ TEST_CASE("output is split where its time changes", "[logs]") {
 
 TEST_CASE("a reason for waiting is reported once, whatever its countdown says", "[logs]") {
   LogDialogue logs(true);
-  for (const char* why : {"just submitted", "starts again in 3.5 s after exit code 1",
-                          "starts again in 1 s after exit code 1", "no room in zone a"}) {
-    logs.reader.on_tasks({.rows = {{.why = why}}}, logs.now += 2s);
+  for (const reasons::Statement& why :
+       {reasons::launching(), reasons::restart_delay("3.5", "exit code 1"),
+        reasons::restart_delay("1", "exit code 1"),
+        reasons::no_agent_fits.of("no room in zone a")}) {
+    logs.reader.on_tasks({.rows = {{.why = why.text, .why_typed = why.reason}}}, logs.now += 2s);
   }
   CHECK(logs.events() == "waiting waiting ");
 }

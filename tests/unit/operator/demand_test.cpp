@@ -1,5 +1,6 @@
 #include "master/operator/complete/demand.hpp"
 
+#include "base/reasons/reasons.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::operators {
@@ -21,8 +22,9 @@ wire::AgentRow agent(const char* id, const char* used, std::uint32_t tasks) {
 }
 
 wire::TaskRow waiting(const char* need,
-                      const char* why = "no agent has that much free at present") {
-  return {.resources = resources(need), .why = why};
+                      const reasons::Statement& why = reasons::no_free_resources() +
+                                                      " free at present") {
+  return {.resources = resources(need), .why = why.text, .why_typed = why.reason};
 }
 
 TEST_CASE("tasks that no agent has room for are counted by what they need", "[operator][demand]") {
@@ -31,7 +33,7 @@ TEST_CASE("tasks that no agent has room for are counted by what they need", "[op
   const Demand demand =
       demand_of(agents,
                 {waiting("cpus:3"), waiting("cpus:1"), waiting("cpus:3"), waiting("cpus:2;mem:500"),
-                 waiting("cpus:8", "waits for stage map (3 of 4 tasks left)")},
+                 waiting("cpus:8", reasons::stage_pending("map", 3, 4))},
                 {}, now);
 
   REQUIRE(demand.waiting.size() == 2);

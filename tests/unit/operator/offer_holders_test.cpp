@@ -23,7 +23,10 @@ class OfferedCluster : public ToolWorld {
   }
   std::string why(const char* need, const std::string& known = no_room,
                   const registry::CallerRights& rights = registry::CallerRights::everything()) {
-    return OfferHolders(view, rights).why({.resources = resources(need), .why = known});
+    const reasons::Statement told =
+        known == "launching" ? reasons::launching.of(known) : reasons::no_free_resources.of(known);
+    return OfferHolders(view, rights)
+        .why({.resources = resources(need), .why = told.text, .why_typed = told.reason});
   }
   View view;
 };

@@ -174,7 +174,7 @@ void mount_files(const PodVolume& volume, const std::string& path, const std::st
 }
 
 // Claims that earlier versions deployed have another layout. The deployment of an application finds
-// out which one its project has (earlier_deployments.cpp), while job files must keep the old one.
+// out which one its project has (src/formats/applications), while job files must keep the old one.
 void set_sub_path(FieldReader<mount_fields>& in, const std::string& sub_path, VolumeMount& mount,
                   bool is_application) {
   const std::string advice = "; for a new volume or one of `cluster deploy`, write source = \"" +

@@ -3,11 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
-#include <vector>
 
-#include "api/model/image_volumes.hpp"
-#include "client/applications/application_run.hpp"
+#include "formats/applications/earlier_applications.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -91,20 +88,6 @@ Result<std::string> find_unsaved_files(const Client& client, const JobSpec& job)
 }
 
 }  // namespace
-
-Result<std::set<std::string>> added_image_volumes(const Client& client, const JobSpec& job) {
-  const auto plan = client.plan(job).get();
-  if (!plan) return plan.error();
-  std::vector<std::string> paths;
-  for (const SpecChange& change : plan->changes) {
-    const std::string_view first = "volumes[/";
-    if (!change.before.empty() || !change.field.starts_with(first) ||
-        !change.field.ends_with("].target"))
-      continue;
-    paths.push_back(change.field.substr(first.size(), change.field.rfind(']') - first.size()));
-  }
-  return unmounted_volumes(paths, job.stages.front().settings);
-}
 
 Result<bool> is_served_by_batch(const ApplicationRun& run, const JobSpec& packed,
                                 const JobInfo& batch) {

@@ -1,16 +1,15 @@
-// Adapts an application's jobs to what earlier deployments have left in its project.
+// Adapts an application's jobs to what the deployments of earlier releases have left in its
+// project.
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <chrono>
 #include <optional>
 #include <set>
 #include <utility>
 
 #include "api/model/colocation.hpp"
 #include "api/model/replaced_volumes.hpp"
-#include "client/applications/application_run.hpp"
-#include "client/lookups/missing_feature.hpp"
+#include "formats/applications/earlier_applications.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -20,51 +19,6 @@ constexpr const char* machine_name_note = "application.machine_name.";
 
 // With "JOB/VOLUME", it says that this external volume was created with `sub_path`s.
 constexpr const char* sub_paths_note = "volume.sub_paths.";
-
-// After a failover or a restart, agents are disconnected for a moment.
-constexpr Duration agent_return_wait = std::chrono::seconds(5);
-constexpr Duration agent_return_interval = std::chrono::milliseconds(200);
-
-bool may_return_soon(const Client& client, const std::vector<SkippedAgent>& silent) {
-  const auto agents = client.agents().get();
-  return agents && std::ranges::any_of(*agents, [&](const AgentInfo& one) {
-           return one.state == AgentPresence::registered &&
-                  std::ranges::count(silent, one.id.value(), &SkippedAgent::agent) > 0;
-         });
-}
-
-Result<VolumeList> list_project_volumes(ApplicationRun& run) {
-  const Time deadline = run.call.host().now() + agent_return_wait;
-  for (;;) {
-    auto list = run.client.volumes().get();
-    if (!list || list->skipped.empty() || run.call.host().now() >= deadline ||
-        !may_return_soon(run.client, list->skipped))
-      return list;
-    if (auto waited = run.steps.wait({}, {.interval = agent_return_interval}); !waited)
-      return waited.error();
-  }
-}
-
-// The masters record no shared volume after its job has ended, but they remember the tasks.
-Result<bool> has_had_volumes(ApplicationRun& run, const VolumeList& list,
-                             const std::string& agent) {
-  if (std::ranges::count(list.volumes, agent, &VolumeInfo::agent) > 0) return true;
-  const auto tasks = run.client.tasks({.allow_missing = true}).get();
-  if (!tasks) return tasks.error();
-  std::set<std::string> jobs;
-  for (const TaskInfo& task : *tasks) {
-    if (task.agent != agent || task.job.empty() || !jobs.insert(task.job).second) continue;
-    const auto spec = run.client.job_spec(task.job).get();
-    if (!spec && spec.error().code != Errc::not_found) return spec.error();
-    if (!spec) continue;
-    for (const StageSpec& stage : spec->stages) {
-      if (std::ranges::count(stage.settings.volumes, VolumeKind::persistent, &VolumeMount::kind) >
-          0)
-        return true;
-    }
-  }
-  return false;
-}
 
 // Returns null if the project has no such volume.
 template <class Predicate>
@@ -270,46 +224,7 @@ Result<void> note_machine_name(ApplicationRun& run, const std::string& job) {
   return run.set_notes({{machine_name_note + job, "true"}});
 }
 
-// The project has this note until the first deployment of the application has succeeded.
-std::string installing_note_of(const ApplicationRun& run) {
-  // An installation may have begun before the project was shared.
-  const std::string plain = "application.installing";
-  const bool is_resumed = run.notes.contains(plain) && run.foreign_jobs.empty();
-  return run.shares_project && !is_resumed ? plain + "." + run.application : plain;
-}
-
 }  // namespace
-
-Result<const VolumeList*> project_volumes(ApplicationRun& run) {
-  if (!run.volumes) {
-    auto list = list_project_volumes(run);
-    const bool is_lasting = list || list.error().code == Errc::permission ||
-                            is_feature_missing(list.error()) ||
-                            (run.options.force && !is_failover(list.error()));
-    if (!is_lasting) return list.error();
-    run.volumes = std::move(list);
-  }
-  const Result<VolumeList>& list = *run.volumes;
-  return list ? &*list : static_cast<const VolumeList*>(nullptr);
-}
-
-Result<void> check_volumes_known(ApplicationRun& run, const std::string& missing) {
-  const auto list = project_volumes(run);
-  if (!list) return list.error();
-  if (*list == nullptr || run.options.force) return {};
-  for (const SkippedAgent& agent : (*list)->skipped) {
-    const auto is_involved = has_had_volumes(run, **list, agent.agent);
-    if (!is_involved) return is_involved.error();
-    if (!*is_involved) continue;
-    return Error{
-        Errc::conflict,
-        fmt::format("agent {} does not respond, and may have earlier data for the volume {}; "
-                    "start it, give it up with `cluster agents gone {}`, or deploy with --force "
-                    "to go on without that data",
-                    agent.hostname, missing, agent.agent)};
-  }
-  return {};
-}
 
 Result<void> keep_replaced_volumes(ApplicationRun& run) {
   for (ApplicationJob& job : run.spec.jobs) {
@@ -365,35 +280,6 @@ Result<void> keep_host_names(ApplicationRun& run) {
     settings.hostname_suffix = HostnameSuffix::none;
   }
   return {};
-}
-
-Result<void> select_due_jobs(ApplicationRun& run) {
-  const bool is_installing = run.notes.contains(installing_note_of(run)) || !run.has_noted_jobs();
-  std::set<std::string> left_out;
-  for (const ApplicationJob& job : run.spec.jobs) {
-    const auto note = run.notes.find(std::string(job_note_prefix) + job.spec.name);
-    const bool has_succeeded =
-        note != run.notes.end() && note->second.find(" succeeded ") != std::string::npos;
-    if (!(job.upgrade_only && is_installing) && !(job.install_only && has_succeeded)) continue;
-    left_out.insert(job.spec.name);
-    run.spec.inactive.push_back(job.spec.name);
-    run.report({.kind = ApplicationEventKind::unchanged,
-                .name = job.spec.name,
-                .text = has_succeeded ? "has run at the installation" : "runs only at upgrades"});
-  }
-  std::erase_if(run.spec.jobs, [&](const auto& job) { return left_out.contains(job.spec.name); });
-  for (ApplicationJob& job : run.spec.jobs)
-    std::erase_if(job.after, [&](const auto& other) { return left_out.contains(other.name); });
-  if (!is_installing || left_out.empty()) return {};
-  return run.set_notes({{installing_note_of(run), "true"}});
-}
-
-Result<void> complete_installation(ApplicationRun& run) {
-  return run.steps.run({{.is_done = [&] { return !run.notes.contains(installing_note_of(run)); },
-                         .run =
-                             [&] {
-                               return run.set_notes({{installing_note_of(run), ""}});
-                             }}});
 }
 
 }  // namespace cluster::calls
