@@ -9,24 +9,10 @@ if(CLUSTER_SANITIZE)
   target_link_options(cluster_options INTERFACE
     $<INSTALL_INTERFACE:-fsanitize=${CLUSTER_SANITIZE}>)
 endif()
-# Programs that were written for earlier versions may use these layers without naming them.
-target_link_libraries(cluster_allocator INTERFACE $<INSTALL_INTERFACE:cluster::base>)
-target_link_libraries(cluster_runtime INTERFACE $<INSTALL_INTERFACE:cluster::base>)
-target_link_libraries(cluster_net INTERFACE $<INSTALL_INTERFACE:cluster::wire>)
-target_link_libraries(cluster_registry INTERFACE $<INSTALL_INTERFACE:cluster::master_state>)
-target_link_libraries(cluster_jobfile INTERFACE $<INSTALL_INTERFACE:cluster::schedules>)
-target_link_libraries(cluster_client INTERFACE $<INSTALL_INTERFACE:cluster::operator>)
-target_link_libraries(cluster_backups INTERFACE $<INSTALL_INTERFACE:cluster::agentlib>)
-target_link_libraries(cluster_transfers INTERFACE $<INSTALL_INTERFACE:cluster::agentlib>)
 install(TARGETS cluster_options ${layers} EXPORT clusterTargets
   ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT development)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/cluster DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}
-  COMPONENT development FILES_MATCHING PATTERN "compat.hpp" EXCLUDE PATTERN "*.hpp" PATTERN "*.h")
-# Headers of earlier versions, and those of src that they need, which are installed in cluster/internal.
-install(CODE "set(source \"${PROJECT_SOURCE_DIR}\")\nset(into \"${PROJECT_BINARY_DIR}/compat\")
-  include(\"${CMAKE_CURRENT_LIST_DIR}/compat_headers.cmake\")" COMPONENT development)
-install(DIRECTORY ${PROJECT_BINARY_DIR}/compat/cluster DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}
-  COMPONENT development)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/cluster ${cluster_generated_include}/cluster
+  DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT development FILES_MATCHING PATTERN "*.hpp" PATTERN "*.h")
 
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/cluster)
 install(EXPORT clusterTargets NAMESPACE cluster:: DESTINATION ${package_dir} COMPONENT development)
@@ -34,7 +20,7 @@ set(supervisor ${CMAKE_INSTALL_LIBEXECDIR}/cluster/cluster-supervisor)
 configure_package_config_file(${CMAKE_CURRENT_LIST_DIR}/clusterConfig.cmake.in
   ${PROJECT_BINARY_DIR}/clusterConfig.cmake INSTALL_DESTINATION ${package_dir} PATH_VARS supervisor)
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/clusterConfigVersion.cmake
-  COMPATIBILITY AnyNewerVersion)  # Programs for earlier versions keep working: docs/reference/compatibility.md.
+  COMPATIBILITY AnyNewerVersion)  # A program that asks for the last release accepts this one.
 install(FILES ${PROJECT_BINARY_DIR}/clusterConfig.cmake
   ${PROJECT_BINARY_DIR}/clusterConfigVersion.cmake
   DESTINATION ${package_dir} COMPONENT development)

@@ -30,13 +30,8 @@ function(cluster_layer name)
   add_library(cluster::${name} ALIAS cluster_${name})
   set_target_properties(cluster_${name} PROPERTIES EXPORT_NAME ${name} POSITION_INDEPENDENT_CODE ON)
   cluster_unity(cluster_${name})
-  if(PROJECT_IS_TOP_LEVEL)
-    set(compat ${PROJECT_SOURCE_DIR}/include/compat)
-  else()
-    set(compat ${PROJECT_BINARY_DIR}/compat)  # See subproject.cmake.
-  endif()
   target_include_directories(cluster_${name} PUBLIC
-    $<BUILD_INTERFACE:${compat}>
+    $<BUILD_INTERFACE:${cluster_generated_include}>
     $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
     $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
   target_link_libraries(cluster_${name} PUBLIC cluster_options ${ARG_LINK} PRIVATE ${ARG_PRIVATE})

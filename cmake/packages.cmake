@@ -33,10 +33,9 @@ configure_file(${CMAKE_CURRENT_LIST_DIR}/debian/changelog.in ${debian}/changelog
 configure_file(${CMAKE_CURRENT_LIST_DIR}/debian/METADATA.in ${debian}/METADATA @ONLY)
 execute_process(COMMAND gzip -9nf ${debian}/changelog.Debian)
 
-# debian_package(COMPONENT NAME SECTION DESCRIPTION [DEPENDS ...] [SUGGESTS ...] [SUCCEEDS ...]): what it succeeds
-# is a package by an earlier name, which is removed when this one is installed.
+# debian_package(COMPONENT NAME SECTION DESCRIPTION [DEPENDS ...] [SUGGESTS ...])
 macro(debian_package component name section description)
-  cmake_parse_arguments(ARG "" "" "DEPENDS;SUGGESTS;SUCCEEDS" ${ARGN})
+  cmake_parse_arguments(ARG "" "" "DEPENDS;SUGGESTS" ${ARGN})
   install(FILES ${debian}/copyright ${debian}/changelog.Debian.gz DESTINATION share/doc/${name}
     COMPONENT ${component} EXCLUDE_FROM_ALL)
   string(TOUPPER ${component} upper)
@@ -45,8 +44,6 @@ macro(debian_package component name section description)
   set(CPACK_DEBIAN_${upper}_DESCRIPTION "${description}")
   list(JOIN ARG_DEPENDS ", " CPACK_DEBIAN_${upper}_PACKAGE_DEPENDS)
   list(JOIN ARG_SUGGESTS ", " CPACK_DEBIAN_${upper}_PACKAGE_SUGGESTS)
-  list(JOIN ARG_SUCCEEDS ", " CPACK_DEBIAN_${upper}_PACKAGE_CONFLICTS)
-  set(CPACK_DEBIAN_${upper}_PACKAGE_REPLACES "${CPACK_DEBIAN_${upper}_PACKAGE_CONFLICTS}")
   file(GLOB CPACK_DEBIAN_${upper}_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_LIST_DIR}/debian/${component}/*)
 endmacro()
 
@@ -79,9 +76,7 @@ Masters agree by a replicated log and survive the loss of any of them;
 agents run services and batches under limits; one program starts all of
 them and operates them."
   DEPENDS tzdata "${libarchive_package}"
-  SUGGESTS buildah dbus-user-session lego rclone awscli python3 wireguard-tools
-  SUCCEEDS cluster)
-set(CPACK_DEBIAN_TOOLS_PACKAGE_PROVIDES cluster)
+  SUGGESTS buildah dbus-user-session lego rclone awscli python3 wireguard-tools)
 # Only agents need these programs, so a machine with masters or clients may do without them.
 set(package_table ${PROJECT_SOURCE_DIR}/tools/setup.d/packages.txt)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${package_table})
@@ -110,20 +105,19 @@ file(WRITE ${debian}/libcluster.1 "${manual}")
 execute_process(COMMAND gzip -9nf ${debian}/libcluster.1)
 install(FILES ${debian}/libcluster.1.gz DESTINATION share/man/man1 COMPONENT tools EXCLUDE_FROM_ALL)
 
-# Debian has another project's python3-cluster, from 1.4 on, which may stay.
 debian_package(python python3-pylibcluster python "replicated logs, shared keys, locks and elections (Python 3)
 Copies of a Python program agree on a replicated log and share keys, locks
 and elections, with no server beside them. For asyncio first, and for
 programs without it."
-  DEPENDS "libcluster1 (>= ${debian_version})" "python3 (>= 3.11)" python3-cffi-backend
-  SUCCEEDS "python3-cluster (<< 1)")
+  DEPENDS "libcluster1 (>= ${debian_version})" "python3 (>= 3.11)" python3-cffi-backend)
 set(CPACK_DEBIAN_PYTHON_PACKAGE_ARCHITECTURE all)
 
 set(python_packages lib/python3/dist-packages)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/bindings/python/pylibcluster DESTINATION ${python_packages}
   COMPONENT python EXCLUDE_FROM_ALL FILES_MATCHING PATTERN "*.py" PATTERN py.typed
   PATTERN __pycache__ EXCLUDE PATTERN _native.py EXCLUDE)
-install(FILES ${PROJECT_SOURCE_DIR}/bindings/python/cluster.py DESTINATION ${python_packages}
+install(CODE "execute_process(COMMAND /usr/bin/python3 \"${PROJECT_SOURCE_DIR}/tools/bindings\"
+  --python \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${python_packages}\" COMMAND_ERROR_IS_FATAL ANY)"
   COMPONENT python EXCLUDE_FROM_ALL)
 install(FILES ${debian}/METADATA DESTINATION ${python_packages}/pylibcluster-${PROJECT_VERSION}.dist-info
   COMPONENT python EXCLUDE_FROM_ALL)
@@ -138,15 +132,12 @@ Copies of a Go program agree on a replicated log and share keys, locks and
 elections, with no server beside them. This is the source of the module
 libcluster.internal/cluster, which is compiled into programs and calls the
 C library."
-  DEPENDS "libcluster-dev (>= ${debian_version})"
-  SUCCEEDS golang-cluster-dev)
+  DEPENDS "libcluster-dev (>= ${debian_version})")
 set(CPACK_DEBIAN_GO_PACKAGE_ARCHITECTURE all)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/bindings/go/ DESTINATION share/gocode/src/cluster
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/bindings/go/ DESTINATION share/gocode/src/libcluster.internal/cluster
   COMPONENT go EXCLUDE_FROM_ALL FILES_MATCHING PATTERN "*.go" PATTERN "*.h" PATTERN go.mod
   PATTERN "*_test.go" EXCLUDE PATTERN examples EXCLUDE PATTERN testdata EXCLUDE)
 install(CODE "set(share \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/share\")
-  file(MAKE_DIRECTORY \"\${share}/gocode/src/libcluster.internal\")
-  file(CREATE_LINK ../cluster \"\${share}/gocode/src/libcluster.internal/cluster\" SYMBOLIC)
   execute_process(COMMAND /usr/bin/python3 \"${PROJECT_SOURCE_DIR}/tools/go-proxy\" --version ${PROJECT_VERSION}
     \"\${share}/libcluster/go-proxy\" OUTPUT_QUIET COMMAND_ERROR_IS_FATAL ANY)" COMPONENT go EXCLUDE_FROM_ALL)
 

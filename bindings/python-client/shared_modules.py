@@ -4,6 +4,10 @@ They get this package's name, so that both can be installed, also in different v
 """
 import pathlib
 import re
+import shutil
+import subprocess
+import sys
+import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
 PACKAGE = "pylibcluster_client"
@@ -12,10 +16,20 @@ SHARED = ("api/*", "_calls/*", "_http/*", "_sync_calls/*", "_caller", "_errors",
 
 
 def add_shared_modules(folder: str) -> None:
-    is_source_distribution = (HERE / "PKG-INFO").exists()
-    source = HERE / PACKAGE if is_source_distribution else HERE.parent / "python/pylibcluster"
-    if not source.is_dir():
-        raise SystemExit(f"{source} is missing; install from a complete checkout or from a source distribution")
+    if (HERE / "PKG-INFO").exists():  # A source distribution has them already.
+        copy_modules(HERE / PACKAGE, folder)
+        return
+    generator = HERE.parents[1] / "tools/bindings"
+    if not generator.exists():
+        raise SystemExit(f"{generator} is missing; install from a complete checkout or from a source distribution")
+    with tempfile.TemporaryDirectory() as scratch:
+        complete = pathlib.Path(scratch, "pylibcluster")
+        shutil.copytree(HERE.parent / "python/pylibcluster", complete)
+        subprocess.run([sys.executable, generator, "--python", scratch], check=True)
+        copy_modules(complete, folder)
+
+
+def copy_modules(source: pathlib.Path, folder: str) -> None:
     for path in (path for pattern in SHARED for path in source.glob(pattern + ".py")):
         copy = pathlib.Path(folder, PACKAGE, path.relative_to(source))
         copy.parent.mkdir(parents=True, exist_ok=True)

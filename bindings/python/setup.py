@@ -1,5 +1,6 @@
 """Builds libcluster.so and cluster-supervisor from this source tree and adds them to the package,
-so that an installed package needs nothing else. CMAKE_ARGS passes further arguments to CMake.
+with the modules that tools/bindings generates, so that an installed package needs nothing else.
+CMAKE_ARGS passes further arguments to CMake.
 
 If CLUSTER_LIBRARY=PATH is set, the package gets that library instead, together with the supervisor
 that was built or installed with it, or the one that CLUSTER_SUPERVISOR=PATH names.
@@ -10,6 +11,7 @@ import re
 import shlex
 import shutil
 import subprocess
+import sys
 import tempfile
 
 from setuptools import Distribution, setup
@@ -33,9 +35,6 @@ def files_of(library: pathlib.Path) -> dict[str, pathlib.Path]:
 
 def built() -> dict[str, pathlib.Path]:
     """Builds the preset `wheel` and returns its files in the same way."""
-    if not (root / "CMakePresets.json").exists():
-        raise SystemExit("error: the C++ sources are not beside this package: install from a whole checkout "
-                         "of libcluster, or name a built library with CLUSTER_LIBRARY=.../libcluster.so.1")
     run("cmake", "--preset", "wheel", *shlex.split(os.environ.get("CMAKE_ARGS", "")))
     run("cmake", "--build", "--preset", "wheel")
     folder = root / "build" / "wheel"
@@ -94,10 +93,13 @@ def show(text: str) -> None:
 
 class WithLibrary(build_py):
     def run(self) -> None:
+        if not (root / "tools" / "bindings").exists():
+            raise SystemExit("error: the C++ sources are not beside this package: install from a whole checkout "
+                             "or source archive of libcluster")
         files = files_of(pathlib.Path(given).absolute()) if given else built()
         super().run()
+        subprocess.run([sys.executable, root / "tools" / "bindings", "--python", self.build_lib], check=True)
         folder = pathlib.Path(self.build_lib) / "pylibcluster"
-        folder.mkdir(parents=True, exist_ok=True)
         for name, file in files.items():
             shutil.copy(file, folder / name)
             if shutil.which("strip"):  # Debugging information is four fifths of the file.

@@ -23,9 +23,9 @@
 #include <type_traits>
 #include <vector>
 
-#include "cluster/key_registry.hpp"
 #include "cluster/keys.hpp"
 #include "cluster/op.hpp"
+#include "cluster/registry.hpp"
 #include "cluster/types.hpp"
 
 namespace cluster {

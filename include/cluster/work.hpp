@@ -31,8 +31,8 @@
 #include <string>
 #include <vector>
 
-#include "cluster/key_registry.hpp"
 #include "cluster/op.hpp"
+#include "cluster/registry.hpp"
 #include "cluster/resources.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"

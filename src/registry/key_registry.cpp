@@ -1,6 +1,6 @@
 // Implements the public classes of the registry: turns calls into commands and responses into
 // results. A backend (a member or a client) executes the commands.
-#include "cluster/key_registry.hpp"
+#include "cluster/registry.hpp"
 
 #include <chrono>
 #include <mutex>

@@ -27,7 +27,7 @@
 #include <vector>
 
 #include "base/random.hpp"
-#include "cluster/key_registry.hpp"
+#include "cluster/registry.hpp"
 #include "cluster/state_machine.hpp"
 #include "registry/client/backend.hpp"
 #include "registry/client/kept_leases.hpp"

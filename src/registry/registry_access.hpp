@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "cluster/key_registry.hpp"
+#include "cluster/registry.hpp"
 #include "registry/client/backend.hpp"
 #include "runtime/host.hpp"
 

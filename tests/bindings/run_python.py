@@ -14,6 +14,7 @@ os.environ["PYTHONDONTWRITEBYTECODE"] = "1"
 
 shutil.rmtree(staged, ignore_errors=True)
 shutil.copytree(package, staged, ignore=shutil.ignore_patterns("__pycache__"))
+subprocess.run([sys.executable, pathlib.Path(source, "tools", "bindings"), "--python", staged], check=True)
 if supervisor:
     (staged / "pylibcluster" / "cluster-supervisor").symlink_to(os.path.abspath(supervisor))
 environment = {**os.environ, "CLUSTER_LIBRARY": os.path.abspath(library), "PYTHONPATH": str(staged),
@@ -21,7 +22,7 @@ environment = {**os.environ, "CLUSTER_LIBRARY": os.path.abspath(library), "PYTHO
 subprocess.run([sys.executable, "native_build.py"], cwd=staged, env=environment, check=True)
 if not pytest_arguments:
     if subprocess.run([sys.executable, "-m", "mypy", "--version"], capture_output=True).returncode == 0:
-        subprocess.run([sys.executable, "-m", "mypy", "--cache-dir=/dev/null", "pylibcluster", "cluster.py",
+        subprocess.run([sys.executable, "-m", "mypy", "--cache-dir=/dev/null", "pylibcluster",
                         "tests/wrong_types.py", *sorted(staged.glob("examples/*.py"))], cwd=staged, env=environment,
                        check=True)
     else:

@@ -82,8 +82,6 @@ class Installed(unittest.TestCase):
         self.assertEqual("hello on 3 nodes\n", run(os.path.join(build, "simulate")))
         if self.installed("/cluster-supervisor"):  # Only if the supervisor was built.
             self.assertEqual("finished\n", run(os.path.join(build, "task"), scratch("agent")))
-        # Programs for earlier headers and names.
-        self.assertEqual("1 event, 1 agent, port 5050\n", run(os.path.join(build, "old_names")))
         said = run(os.path.join(build, "calls"), scratch("calls"), str(free_port()))
         self.assertIn("coroutine: appended\n", said)
         self.assertIn("several: 3\n", said)

@@ -119,8 +119,6 @@ class Packages(unittest.TestCase):
         self.inside("cmake -S outside -B built -G Ninja && cmake --build built --target append")
         self.assertEqual("one two three \n", self.inside("built/append log"))
         self.inside("/usr/bin/python3 -m pylibcluster.demo")
-        self.inside("/usr/bin/python3 -c 'import cluster.testing, pylibcluster.testing as real; "
-                    "assert cluster.testing is real'")
         self.assertIn("Usage", self.inside("cluster --help"))
         self.assertIn("libcluster up", self.inside("zcat /usr/share/man/man1/libcluster.1.gz"))
         for name in ("libcluster", "cluster"):
@@ -144,16 +142,9 @@ class Packages(unittest.TestCase):
         environment = {"GO": GO, "GOCACHE": run(GO, "env", "GOCACHE").strip(), "GOTOOLCHAIN": "local",
                        "GONOSUMDB": "libcluster.internal", "GOPROXY": "file:///usr/share/libcluster/go-proxy",
                        "GOFLAGS": "-modcacherw"}
-        example = os.path.join(SOURCE, "bindings/go/examples/counter/main.go")
-        with open(example, encoding="utf-8") as file:
-            text = file.read()
-        for name, path in (("counter", "libcluster.internal/cluster"), ("older", "cluster")):
-            os.makedirs(os.path.join(self.tmp, name))
-            with open(os.path.join(self.tmp, name, "main.go"), "w", encoding="utf-8") as file:
-                file.write(text.replace("libcluster.internal/cluster", path))
+        os.makedirs(os.path.join(self.tmp, "counter"))
+        shutil.copy(os.path.join(SOURCE, "bindings/go/examples/counter/main.go"), os.path.join(self.tmp, "counter"))
         self.inside("cd counter && $GO mod init counter && $GO get libcluster.internal/cluster && $GO build", **environment)
-        self.inside("cd older && $GO mod init older && $GO mod edit -require cluster@v0.0.0 "
-                    "-replace cluster=/usr/share/gocode/src/cluster && $GO build", **environment)
 
     def test_they_leave_the_other_projects_that_use_the_same_names_as_they_are(self):
         self.make_root("beside")
@@ -167,7 +158,6 @@ class Packages(unittest.TestCase):
 
         self.inside("dpkg --purge --force-depends graphviz python3-cluster")
         self.assertIn("Usage", self.inside("cluster --help"))
-        self.inside("/usr/bin/python3 -c 'import cluster; assert cluster.Node'")
 
         self.install("graphviz", "python3-cluster")
         self.assertEqual("graphs\n", self.inside("cluster"))
@@ -175,19 +165,20 @@ class Packages(unittest.TestCase):
         self.assertEqual("graphs\n", self.inside("cluster"))
         self.inside("/usr/bin/python3 -c 'import cluster; assert cluster.other'")
 
-    def test_they_replace_the_packages_that_had_other_names(self):
+    def test_an_upgrade_turns_the_link_to_the_go_sources_into_a_directory(self):
+        # Only for 1.1.0: delete this test with cmake/debian/go/preinst.
         self.make_root("upgraded")
-        self.other_package("cluster", "0.1.0-0upstream1", {"usr/bin/cluster": "#!/bin/sh\necho old\n"})
-        self.other_package("python3-cluster", "0.1.0-0upstream1", {
-            "usr/lib/python3/dist-packages/cluster/__init__.py": "old = True\n"})
-        self.other_package("golang-cluster-dev", "0.1.0-0upstream1", {"usr/share/gocode/src/cluster/go.mod": "module cluster"})
-        self.install("cluster", "python3-cluster", "golang-cluster-dev")
-        self.assertEqual("old\n", self.inside("cluster"))
+        sources = "usr/share/gocode/src"
+        self.inside(f"mkdir -p old/{sources}/libcluster.internal && ln -s ../cluster old/{sources}/libcluster.internal")
+        os.rename(os.path.join(self.tmp, "old"), os.path.join(self.tmp, "golang-libcluster-dev"))
+        os.rename(os.path.join(self.tmp, "golang-libcluster-dev.deb"), os.path.join(self.tmp, "new.deb"))
+        self.other_package("golang-libcluster-dev", "1.0", {f"{sources}/cluster/go.mod": "module old"})
+        self.install("golang-libcluster-dev")
 
-        self.install(*OURS)
-        self.assertIn("Usage", self.inside("cluster --help"))
-        self.inside("/usr/bin/python3 -c 'import cluster; assert cluster.Node'")
-        self.assertIn("libcluster.internal", self.inside("cat /usr/share/gocode/src/cluster/go.mod"))
+        self.inside("dpkg --install --force-depends new.deb")
+
+        self.assertFalse(os.path.lexists(f"{self.root}/{sources}/cluster"))
+        self.assertIn("module libcluster.internal", self.inside(f"cat /{sources}/libcluster.internal/cluster/go.mod"))
 
 
 if __name__ == "__main__":

@@ -71,18 +71,11 @@ class Pip(unittest.TestCase):
         run(self.python, "-c", "import pylibcluster as a, pylibcluster_client as b\nfrom importlib.metadata import version\n"
             "assert a.__version__ == b.__version__ == version('pylibcluster') == version('pylibcluster-client')")
 
-    def test_the_demo_runs_by_both_names(self):
-        for name in ("pylibcluster.demo", "cluster.demo"):
-            self.assertIn("together they count to 2", run(self.python, "-m", name))
+    def test_the_demo_runs(self):
+        self.assertIn("together they count to 2", run(self.python, "-m", "pylibcluster.demo"))
 
     def test_copies_deploy_and_run_tasks_while_their_leader_is_killed(self):
         check_deploy_example(self, self.python, "-u", scratch("libcluster", "bindings", "python", "examples", "deploy.py"))
-
-    def test_the_earlier_name_yields_the_same_objects(self):
-        run(self.python, "-c", "import cluster, cluster.testing, pylibcluster, pylibcluster.testing\n"
-            "from cluster import Node\nfrom cluster.testing import Faults\n"
-            "assert Node is pylibcluster.Node and Faults is pylibcluster.testing.Faults\n"
-            "assert cluster.testing is pylibcluster.testing")
 
     def test_the_package_has_all_libraries_but_the_system_s_own(self):
         folder = run(self.python, "-c", "import os, pylibcluster; print(os.path.dirname(pylibcluster.__file__))").strip()

@@ -79,12 +79,6 @@ class Subproject(unittest.TestCase):
         self.assertNotEqual(0, done.returncode)
         self.assertRegex(done.stdout, "(apt-get|dnf) install .*capnproto zlib")
 
-    def test_programs_for_earlier_headers_compile(self):
-        self.configure(ADD, "old_names", "registry")
-        done = subprocess.run(self.own_command() + " -fsyntax-only", shell=True, cwd=self.build, capture_output=True,
-                              text=True, check=False)
-        self.assertEqual(0, done.returncode, done.stderr)
-
 
 class Demo(unittest.TestCase):
     def commands(self, *options):

@@ -63,6 +63,7 @@ class Bindings(unittest.TestCase):
     def test_a_new_method_reaches_each_language_with_defaults_and_comments(self):
         root = self.tree_with("Duration drying = std::chrono::minutes(2);  // For each coat; see {x}.")
         self.assertEqual(0, generate(root).returncode)
+        self.assertEqual(0, generate(root, "--python", root / "bindings/python", "--headers", root / "include").returncode)
         for name, wanted in (("python/pylibcluster/_calls/walls.py", r"from_: str,.*drying: Seconds = 120,.*each coat"),
                              ("python/pylibcluster/_sync_calls/walls.py", r"  def paint\("),
                              ("go/client_walls.go", r"// Paint paints a wall.*options \.\.\.PaintOptions\) error"),
@@ -76,7 +77,7 @@ class Bindings(unittest.TestCase):
         shutil.copy(ROOT / GROUPS, root / GROUPS)
         done = generate(root, "--check")
         self.assertEqual(1, done.returncode)
-        self.assertRegex(done.stderr, r"(?s)client_walls.go.*wall_api.hpp")
+        self.assertRegex(done.stderr, r"(?s)client_walls.go.*group_wall_api.go.*client-calls.md")
 
     def test_the_version_reaches_each_language(self) -> None:
         root = self.tree_with("bool is_wet = false;")
@@ -116,13 +117,17 @@ class Bindings(unittest.TestCase):
 
 
 class CppGroups(unittest.TestCase):
-    GENERATED = "".join(path.read_text() for path in ROOT.glob("include/cluster/client/groups/*"))
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.include = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        generate(ROOT, "--headers", cls.include).check_returncode()
+        cls.GENERATED = "".join(path.read_text() for path in cls.include.glob("cluster/client/groups/*"))
 
     def compile(self, code, *flags):
         if not COMPILER:
             self.skipTest("no C++ compiler is installed")
-        subprocess.run([COMPILER, "-std=c++20", "-I", ROOT / "include", *flags, "-xc++", "-"], text=True,
-                       input="#include <cluster/client.hpp>\n" + code, timeout=300, check=True)
+        subprocess.run([COMPILER, "-std=c++20", "-I", self.include, "-I", ROOT / "include", *flags, "-xc++", "-"],
+                       text=True, input="#include <cluster/client.hpp>\n" + code, timeout=300, check=True)
 
     def test_each_flat_method_is_called_by_one_method_with_the_same_arguments(self):
         head = r"(?m)^  ((?:Op|Stream)<.*?>)\s(\w+)\(([^;{]*)\) const"

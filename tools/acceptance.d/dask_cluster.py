@@ -25,6 +25,7 @@ def stage_package(build: pathlib.Path, python: pathlib.Path, directory: str) -> 
     if not library.exists():
         raise installation.Missing(f"there is no {library}: build the target cluster_c")
     staged = shutil.copytree(ROOT / "bindings/python", f"{directory}/python")
+    subprocess.run([python, ROOT / "tools/bindings", "--python", staged], check=True)
     subprocess.run([python, "native_build.py"], cwd=staged, check=True, stdout=subprocess.DEVNULL,
                    env=dict(os.environ, CLUSTER_HEADER=str(ROOT / "include/cluster/c.h")))
     return {"CLUSTER_LIBRARY": str(library), "PYTHONPATH": staged}

@@ -37,7 +37,8 @@ def compile_with_newest(work: pathlib.Path) -> None:
     steps.run("configuring", "cmake", "-G", "Ninja", "-B", build, f"-DCMAKE_PREFIX_PATH={prefix}",
               "-DCMAKE_BUILD_TYPE=None", "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON", "-DCLUSTER_UNITY=ON",
               "-DCLUSTER_PRECOMPILE=OFF", "-DCLUSTER_TESTS=OFF")
-    steps.run("generating and compiling the messages", "ninja", "-C", build, "cluster_schema", "cluster_mesos_messages")
+    steps.run("generating and compiling the messages", "ninja", "-C", build, "cluster_schema", "cluster_mesos_messages",
+              "cluster_call_table")
     for entry in json.loads((build / "compile_commands.json").read_text()):
         target = re.search(r"cluster_(\w+)\.dir/Unity/", entry["file"])
         if target and target[1] in USERS:

@@ -18,7 +18,7 @@ CONTAINERS = {"std::vector<": "list", "std::optional<": "optional", "std::map<st
 SECONDS = {"milliseconds": 0.001, "seconds": 1, "minutes": 60, "hours": 3600}
 # Each binding has its own form of these methods.
 HANDWRITTEN = ("connect", "with", "with_token", "with_project")
-GROUPS_HEADER = "cluster/client/groups.hpp"  # It is output, so it may be stale or missing.
+GROUPS_HEADER = "cluster/client/groups.hpp"  # It is output, which only a build has.
 
 Default = bool | int | float | str | None  # None: zero or empty. Durations are seconds, and enums are words.
 

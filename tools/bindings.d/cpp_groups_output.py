@@ -74,4 +74,4 @@ def files(api: Api, groups: list[Group]) -> dict[str, str]:
         "The groups of calls that `Client` inherits. A group, such as `Client::JobApi`, holds a copy of its client. "
         "They are templates, so that a program compiles and links only the calls that it makes.",
         set(made), accessors(groups))
-    return {f"include/{name}": text for name, text in made.items()}
+    return made

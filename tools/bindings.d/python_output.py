@@ -9,7 +9,7 @@ from api_model import Api, Member, Method, Type, reachable
 from groups import Group, comment_of
 from output_text import file_text, listed, wrapped
 
-FOLDER = "bindings/python/pylibcluster"
+FOLDER = "pylibcluster"
 # The annotation and the zero value of each kind.
 SCALARS = {"bool": ("bool", "False"), "int": ("int", "0"), "int64": ("int", "0"), "uint64": ("int", "0"),
            "float": ("float", "0"), "duration": ("Seconds", "0"), "time": ("datetime | None", "None"),

@@ -54,6 +54,15 @@ def is_installed(linter: str) -> bool:
     return False
 
 
+def type_errors_of_package(root: str) -> list[str]:
+    """Checks a copy that has the generated modules. It is as deep in the tree, so relative paths hold."""
+    copy = os.path.abspath(os.path.join(root, "build", "python"))
+    shutil.rmtree(copy, ignore_errors=True)
+    shutil.copytree(os.path.join(root, TYPED), copy)
+    return (said(root, sys.executable, "tools/bindings", "--python", copy)
+            or said(copy, "mypy", "--no-error-summary", "--cache-dir=../check/mypy"))
+
+
 def type_errors_of_new_tools(root: str, python: list[str]) -> list[str]:
     tools = [name for name in python if not name.startswith(("tests/", TYPED))]
     new = [name for name in tree.added_files(root, "mypy") if name in tools] if tools else []
@@ -81,8 +90,7 @@ def check(root):
     else:
         problems += syntax_errors(root, python)
     if any(name.startswith(TYPED + "/") for name in python) and is_installed("mypy"):
-        cache = os.path.abspath(os.path.join(root, "build", "check", "mypy"))
-        problems += said(os.path.join(root, TYPED), "mypy", "--no-error-summary", f"--cache-dir={cache}")
+        problems += type_errors_of_package(root)
     problems += type_errors_of_new_tools(root, python)
     has_pages = any(name.startswith("web/") for name in tree.files_to_check(root))
     if has_pages and os.path.isfile(os.path.join(root, PAGES)) and is_installed("tsc"):

@@ -14,7 +14,15 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tools/bindings.d"))
 
+import api_model  # noqa: E402
+import cpp_groups_output  # noqa: E402
 import declarations  # noqa: E402
+import groups  # noqa: E402
+import python_output  # noqa: E402
+
+API = api_model.Api(ROOT)
+GROUPS = groups.read(ROOT, API)
+GENERATED_PYTHON = python_output.files(API, GROUPS)
 
 CPP_TYPE = re.compile(r"(?:template <.*?> )?(class|struct|enum)(?: class)? (?:\[\[.*?\]\] )?([\w:]+)[^{(]*(?=\{)")
 CPP_INTERNALS = re.compile(r"^namespace ([\w:]*(?:detail|internal|std)) \{$.*?^\}  // namespace \1$", re.M | re.S)
@@ -47,12 +55,11 @@ def cpp_lines(one: declarations.Declaration, indent: str = "", end: str = ";") -
 
 
 def cpp_reference() -> Iterator[str]:
-    for path in sorted((ROOT / "include/cluster").rglob("*.hpp")):
-        if path.name == "compat.hpp":
-            continue
-        introduction, _, text = path.read_text().partition("#pragma once")
+    written = {str(path.relative_to(ROOT / "include")): path.read_text() for path in ROOT.glob("include/**/*.hpp")}
+    for header, source in sorted((written | cpp_groups_output.files(API, GROUPS)).items()):
+        introduction, _, text = source.partition("#pragma once")
         text = CPP_INTERNALS.sub("", text).replace(" protected:", " private:")
-        yield f"## {path.relative_to(ROOT / 'include')}"
+        yield f"## {header}"
         yield block("text", re.sub(r"(?m)^// ?", "", introduction))
         for title, pattern in (("Namespaces", r"(?m)^namespace ([\w:]+) \{"), ("Macros", r"(?m)^#define (\w+)")):
             if names := dict.fromkeys(re.findall(pattern, text)):
@@ -74,8 +81,13 @@ def c_reference() -> Iterator[str]:
 
 @functools.cache
 def python_source(module: str) -> str:
-    stem = ROOT / "bindings/python" / module.replace(".", "/")
-    return (stem / "__init__.py" if stem.is_dir() else stem.with_suffix(".py")).read_text()
+    stem = module.replace(".", "/")
+    for name in (stem + ".py", stem + "/__init__.py"):
+        if name in GENERATED_PYTHON:
+            return GENERATED_PYTHON[name]
+        if (path := ROOT / "bindings/python" / name).exists():
+            return path.read_text()
+    raise ModuleNotFoundError(module)
 
 
 @functools.cache

@@ -8,7 +8,7 @@
 
 #include "cli.hpp"
 #include "client.hpp"
-#include "cluster/key_registry.hpp"
+#include "cluster/registry.hpp"
 #include "text.hpp"
 
 namespace cluster::app {

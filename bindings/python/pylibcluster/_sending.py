@@ -122,7 +122,7 @@ class Modules:
     def _spec_of(self, name: str) -> ModuleSpec | None:
         package = name.partition(".")[0]
         spec = None if package in sys.stdlib_module_names else _find(name)
-        if spec is None or spec.name.partition(".")[0] == "pylibcluster":  # Also as `import cluster`.
+        if spec is None or spec.name.partition(".")[0] == "pylibcluster":
             return None
         places = [spec.origin] if spec.has_location and spec.origin else list(spec.submodule_search_locations or [])
         is_installed = any({"site-packages", "dist-packages"} & set(place.split(os.sep)) for place in places)

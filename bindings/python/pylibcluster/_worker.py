@@ -199,7 +199,7 @@ class AbsentLibrary(importlib.abc.MetaPathFinder, importlib.abc.Loader):
 
     def find_spec(self, name: str, path: Optional[Sequence[str]] = None,
                   target: Optional[types.ModuleType] = None) -> Optional[importlib.machinery.ModuleSpec]:
-        if name.partition(".")[0] not in ("pylibcluster", "cluster"):
+        if name.partition(".")[0] != "pylibcluster":
             return None
         return importlib.machinery.ModuleSpec(name, self, is_package=True)
 

@@ -5,8 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/client.hpp"
-#include "cluster/client/volume_protection.hpp"
+#include "cluster/client/records.hpp"
 #include "cluster/listing.hpp"
 
 namespace cluster {

@@ -19,8 +19,8 @@
 #include "adapters/jni/replica_group.hpp"
 #include "adapters/zookeeper/session.hpp"
 #include "cluster/formation.hpp"
-#include "cluster/key_registry.hpp"
 #include "cluster/log.hpp"
+#include "cluster/registry.hpp"
 #include "cluster/runtime.hpp"
 
 namespace cluster::jni {

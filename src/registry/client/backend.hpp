@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/key_registry.hpp"
+#include "cluster/registry.hpp"
 #include "registry/keys/keys_command.hpp"
 #include "runtime/host.hpp"
 

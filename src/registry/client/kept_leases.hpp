@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/key_registry.hpp"
+#include "cluster/registry.hpp"
 
 namespace cluster::registry {
 

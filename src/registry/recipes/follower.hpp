@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/key_registry.hpp"
+#include "cluster/registry.hpp"
 #include "registry/recipes/deadline.hpp"
 
 namespace cluster::registry {

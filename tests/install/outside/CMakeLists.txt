@@ -22,10 +22,6 @@ if(EXISTS ${CMAKE_SOURCE_DIR}/deploy.cpp)  # test_install.py copies it from exam
   target_link_libraries(deploy PRIVATE cluster::node)
 endif()
 
-# Programs that were written before headers and names changed must still compile. calls.cpp is an example of that time.
-add_executable(old_names old_names.cpp)
-target_link_libraries(old_names PRIVATE cluster::registry)
-target_compile_options(old_names PRIVATE -Wno-deprecated-declarations)
 add_executable(calls calls.cpp field_names.cpp own_names.cpp)
 target_link_libraries(calls PRIVATE cluster::replog)
 

@@ -1,5 +1,5 @@
 // Stores the library's version in a registry with one member, and prints what it reads back.
-#include <cluster/key_registry.hpp>
+#include <cluster/registry.hpp>
 #include <cluster/version.hpp>
 #include <iostream>
 

@@ -7,11 +7,11 @@ static_assert(std::is_base_of_v<cluster::ReplicatedState, cluster::DurableState>
 
 #include <cluster/allocator.hpp>
 #include <cluster/formation.hpp>
-#include <cluster/key_registry.hpp>
 #include <cluster/log_client.hpp>
 #include <cluster/log_host.hpp>
 #include <cluster/open_runtime.hpp>
 #include <cluster/recipes.hpp>
+#include <cluster/registry.hpp>
 #include <cluster/work.hpp>
 
 using namespace cluster;

@@ -1,4 +1,0 @@
-// An earlier header: its declarations have moved.
-#pragma once
-
-#include "cluster/types.hpp"
