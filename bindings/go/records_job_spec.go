@@ -137,6 +137,8 @@ const (
 	JobStateSucceeded JobState = "succeeded"
 	JobStateFailed    JobState = "failed"
 	JobStateStopped   JobState = "stopped"
+	// It never began, because its `after_jobs` were not met.
+	JobStateSkipped JobState = "skipped"
 )
 
 type JobFileOptions struct {

@@ -140,8 +140,6 @@ type JobInfo struct {
 	WhyWaiting string `json:"why_waiting"`
 	// No task starts until `resume_job`. Lists have this member too.
 	IsHeld bool `json:"is_held"`
-	// Its `after_jobs` were not met, and `state` is `failed`. Lists have this member too.
-	Skipped bool `json:"skipped"`
 }
 
 type JobSearch struct {
@@ -157,14 +155,14 @@ type JobOptions struct {
 }
 
 type StageOptions struct {
-	// The name of a stage.
+	// The name of a stage. `retry_job` also takes several, separated by commas.
 	Stage string `json:"stage"`
 }
 
 type RerunOptions struct {
-	// The chosen tasks of this stage run again even if they have succeeded.
+	// The chosen tasks of these stages, which commas separate, run again even if they have succeeded.
 	Stage string `json:"stage"`
-	// Chooses these stages, and `stage`.
+	// Chooses these stages, and those of `stage`.
 	Only []string `json:"only"`
 	// Chooses the tasks with these inputs.
 	Inputs []string `json:"inputs"`

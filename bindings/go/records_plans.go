@@ -31,8 +31,7 @@ type ChangePlan struct {
 	Changes []SpecChange `json:"changes"`
 	// Says which image of a service no agent can get, and why. It is empty if a retry may help.
 	MissingImage string `json:"missing_image"`
-	// The digests that were found for a service's images, by name. Masters of release 1.0 report only
-	// those in `changes`.
+	// The digests that were found for a service's images, by name.
 	ImageDigests map[string]string `json:"image_digests"`
 	// Says why the look-up of an image has failed.
 	LookupProblem string `json:"lookup_problem"`

@@ -11,7 +11,7 @@ type VolumeBackupSpace struct {
 	Agent    string `json:"agent"`
 	Hostname string `json:"hostname"`
 	Bytes    uint64 `json:"bytes"`
-	// The room for backups and restores. None: the agent is away, or has an earlier version.
+	// The room for backups and restores. None: the agent is away.
 	FreeBytes *uint64 `json:"free_bytes"`
 }
 
@@ -98,7 +98,7 @@ type VolumeProtectionList struct {
 	// The sums over the requested volumes that the caller may see. Without a name and with the
 	// permission `agents`, it also has the agents without backups.
 	Agents []VolumeBackupSpace `json:"agents"`
-	// The leader's time. 0: it has an earlier version, which fills no `agents` either.
+	// The leader's time.
 	At time.Time `json:"at"`
 }
 

@@ -69,8 +69,7 @@ struct ChangePlan {
   std::vector<SpecChange> changes{};
   // Says which image of a service no agent can get, and why. It is empty if a retry may help.
   std::string missing_image{};
-  // The digests that were found for a service's images, by name. Masters of release 1.0 report
-  // only those in `changes`.
+  // The digests that were found for a service's images, by name.
   std::map<std::string, std::string> image_digests{};
   std::string lookup_problem{};  // Says why the look-up of an image has failed.
   std::string refusal{};         // Says why the change needs `force`, which the steps assume.

@@ -38,7 +38,7 @@ struct VolumeBackupSpace {
   std::string agent{};
   std::string hostname{};
   std::uint64_t bytes = 0;
-  // The room for backups and restores. None: the agent is away, or has an earlier version.
+  // The room for backups and restores. None: the agent is away.
   std::optional<std::uint64_t> free_bytes{};
   CLUSTER_FIELDS(agent, hostname, bytes, free_bytes)
   friend bool operator==(const VolumeBackupSpace&, const VolumeBackupSpace&) = default;
@@ -97,8 +97,7 @@ struct VolumeProtectionList {
   // The sums over the requested volumes that the caller may see. Without a name and with the
   // permission `agents`, it also has the agents without backups.
   std::vector<VolumeBackupSpace> agents{};
-  WallTime
-      at{};  // The leader's time. 0: it has an earlier version, which fills no `agents` either.
+  WallTime at{};  // The leader's time.
   CLUSTER_FIELDS(volumes, agents, at)
   friend bool operator==(const VolumeProtectionList&, const VolumeProtectionList&) = default;
 };

@@ -10,7 +10,7 @@
 
 namespace cluster {
 
-// Only an agent that lacks it reports it, because earlier versions have it without saying so.
+// Only an agent that lacks it reports it.
 inline constexpr const char* feature_volume_copies = "volumes.copy";
 
 // Returns an empty text if it can.

@@ -64,7 +64,7 @@ struct HeldBackups {
   struct One {
     std::uint64_t number = 0;
     std::uint64_t bytes = 0;  // 0: it has no files. 1: its size is not known.
-    // A backup of version 1.0.0 gets its checksum later, so it never becomes `sound`.
+    // A backup that was stored without a checksum gets one later, and never becomes `sound`.
     VolumeBackupState state = VolumeBackupState::unverified;
     std::string checksum{};  // Empty: it has none yet.
     CLUSTER_FIELDS(number, bytes, state, checksum)
@@ -128,7 +128,7 @@ struct VolumeClaims {
   CLUSTER_FIELDS(volumes)
   friend bool operator==(const VolumeClaims&, const VolumeClaims&) = default;
 };
-// A task carries its claims in this label, which agents of earlier versions ignore.
+// A task carries its claims in this label.
 inline constexpr const char* volume_claims_label = "cluster.volumes";
 
 struct VolumeAdmission {

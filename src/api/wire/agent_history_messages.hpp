@@ -1,6 +1,5 @@
 // Queries for the usage history and the logs that an agent keeps, on its admin lane
-// (admin_body.hpp). Only agents that report `feature_history` know them. Responses omit what the
-// caller may not see.
+// (admin_body.hpp). Responses omit what the caller may not see.
 #pragma once
 
 #include <chrono>
@@ -16,6 +15,7 @@
 
 namespace cluster::wire {
 
+// Only for 1.1.0: its clients ask only agents that report this feature. Delete it.
 inline constexpr const char* feature_history = "history";
 
 inline constexpr std::chrono::milliseconds usage_fine_step = std::chrono::seconds(10);

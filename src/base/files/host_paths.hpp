@@ -5,7 +5,7 @@
 //   host-paths/PROJECT    the project's role, then one line for each path that its tasks may mount
 //   host-paths/PROJECT.NAME    the same for the jobs whose ids begin with "NAME-", in any role
 //
-// A line that begins with "ro " allows only read-only mounts. Agents of 1.0 ignore it.
+// A line that begins with "ro " allows only read-only mounts.
 //
 // Granted paths have no symlinks and are compared literally, so a task cannot widen a grant by
 // replacing a directory with a symlink.

@@ -1,6 +1,5 @@
 // A secret whose `variable` has the form "$(secret:WORD)" sets no variable. Its value replaces that
-// text in the arguments and variables of its containers. Release 1.0 refuses this form, so the text
-// itself never serves as a password.
+// text in the arguments and variables of its containers.
 #pragma once
 
 #include <string_view>

@@ -18,7 +18,7 @@ namespace {
 
 // Secrets as files need mounts, and those as variables do not.
 constexpr const char* need_of_secret_files = "secrets.file";
-// Earlier agents know the settings around these, and would refuse the task.
+// An agent may support the settings around these without them.
 constexpr const char* need_of_entrypoints = "containers.image_entrypoint";
 constexpr const char* need_of_ignored_exits = "containers.ignore_exit";
 constexpr const char* need_of_kept_archives = "downloads.keep_archive";
@@ -87,7 +87,7 @@ bool has_address_lists(const TaskSettings& settings) {
   });
 }
 
-// A key inside a setting that earlier agents know without this key.
+// A key inside a setting that an agent may support without this key.
 struct InnerNeed {
   const char* name;
   bool (*applies)(const TaskSettings&);

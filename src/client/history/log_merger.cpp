@@ -30,7 +30,6 @@ LogMerger::LogMerger(LogSearchOptions options, std::optional<wire::JobSelector> 
     agent.target = {row.record.id, row.record.endpoint};
     agent.hostname = row.record.hostname;
     agent.excuse = why_without_history(row);
-    agent.is_outdated = row.connected && !agent.excuse.empty();
     agent.needs_listing = jobs_ && row.record.state != AgentRecord::State::gone;
     if (agent.needs_listing && !agent.excuse.empty()) skip(agent, agent.excuse);
   }
@@ -58,7 +57,7 @@ void LogMerger::on_tasks(const LogTasks& tasks) {
     Agent& agent = agents_[place.id];
     agent.target = place;
     if (place.id == row.agent) agent.hostname = row.hostname;
-    if (has_tasks_ && is_running && !agent.is_outdated) agent.excuse.clear();  // It may be back.
+    if (has_tasks_ && is_running) agent.excuse.clear();  // It may be back.
     if (!agent.excuse.empty()) skip(agent, agent.excuse);
     add(agent, {row.key.framework, row.key.task}, &row);
   }

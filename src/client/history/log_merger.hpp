@@ -64,7 +64,6 @@ class LogMerger {
     admin::AgentTarget target{};
     std::string hostname{};
     std::string excuse{};  // Why it is not asked.
-    bool is_outdated = false;
     bool needs_listing = false;
     bool is_busy = false;
     bool is_failing = false;

@@ -14,7 +14,7 @@
 namespace cluster::calls {
 
 // The name of a service follows. The note is "db=healthy cache=started? "; "?" means optional.
-// It is "-" without dependencies, and missing if release 1.0 has deployed the service.
+// It is "-" without dependencies, and missing if no deployment has recorded them.
 inline constexpr const char* dependency_note_prefix = "application.after.";
 
 // All names are without their project.

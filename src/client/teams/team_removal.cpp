@@ -127,7 +127,7 @@ Result<void> remove_team_call(const Call& call, const Client& client, const std:
                                         .action = wire::TeamAction::remove,
                                         .volumes = options.volumes,
                                         .backups = options.backups};
-  // A team of which release 1.0 has left only grants needs a record first.
+  // A team that is stored only as grants needs a record first.
   const wire::ChangeTeamRequest store{.name = team.name, .role = team.role};
   if (team.id.empty()) {
     if (auto stored = call.change<void>(store, {}).get(); !stored) return stored;

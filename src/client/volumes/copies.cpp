@@ -67,7 +67,7 @@ Result<void> snapshot_volumes_work(const std::string& volume, const SnapshotVolu
     if (place.row.driver.empty()) {
       if (auto allowed = check_unreserved(place.row.name + suffix); !allowed)
         return allowed.error();
-      // Earlier agents refuse it only after the long part of the copy.
+      // A taken name fails before any volume is copied.
       if (!options.name.empty() &&
           find_volume(*known, place.agent.id.value(), place.row.name + suffix)) {
         return Error{Errc::invalid_argument,

@@ -61,9 +61,8 @@ Result<VolumeRef> use_volume_call(const Call& call, const std::string& volume,
     request.volume.agent = place->agent.id.value();
   } else if (place && place->user && place->row.generation == 0 && place->row.driver.empty() &&
              user->home.id.empty() && user->home.problem.empty() && place->row.problem.empty()) {
-    return Error{Errc::unsupported,
-                 fmt::format("agent {} has not reported the identity of {}; upgrade it first",
-                             user->home.agent, volume)};
+    return Error{Errc::unsupported, fmt::format("agent {} has not reported the identity of {} yet",
+                                                user->home.agent, volume)};
   }
   const VolumeRef used = options.empty ? VolumeRef{.name = volume, .instance = instance_name(*user)}
                                        : ref_of({place->row, place->agent, *user});

@@ -206,7 +206,7 @@ Result<std::vector<VolumeRef>> remove_volume_call(const std::string& name,
   }
   const auto removed = remove_at(call, place->agent, name);
   if (!removed) return removed.error();
-  // Older masters refuse this, but have no co-location groups either.
+  // This releases the volume from its co-location group, if it has one.
   wire::ChangeServiceRequest release{.name = {}, .action = wire::ServiceAction::forget_volume};
   release.volume.volume = name;
   release.volume.agent = place->agent.id.value();

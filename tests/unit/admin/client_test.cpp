@@ -120,17 +120,16 @@ TEST_CASE("a master without the cluster's state tells the status only if no othe
   CHECK(source_of_status(left) == 3);
 }
 
-TEST_CASE("an agent of an earlier version is asked directly", "[node][admin_client]") {
+TEST_CASE("a request to an agent fails if the master cannot relay", "[node][admin_client]") {
   World world;
-  FakeMaster old(world.host, [](const auto&) { return wire::Done{}; });
-  admin::Client client(world.host, {old.endpoint});
+  FakeMaster master(world.host, [](const auto&) { return wire::Done{}; });
+  admin::Client client(world.host, {master.endpoint});
 
-  CHECK(client.ask_agent({AgentId("a"), old.endpoint}, wire::GetUsage{}, seconds(20)).get());
   const auto away =
       client.ask_agent({AgentId("b"), deserted(world.host)}, wire::GetUsage{}, seconds(20)).get();
 
   REQUIRE_FALSE(away);
-  CHECK_THAT(away.error().context, Catch::Contains("cannot relay; upgrade it"));
+  CHECK_THAT(away.error().context, Catch::Contains("cannot relay"));
 }
 
 TEST_CASE("a redirect leads to the leader, and the next question goes there at once",

@@ -25,6 +25,8 @@ const RequestNames sent_only_by_daemons = {
     "fetchJobFiles",      // The leader moves files away from a drained agent.
     "readImageBlob",      // An agent copies a built image.
     "changeMaintenance",  // The gateway translates the maintenance calls of Mesos.
+    "getJobs",            // The gateway lists jobs for the web UI.
+    "getTasks",           // It does the same with tasks.
 };
 
 void call_for_tasks(const Client& client, const std::string& task) {
@@ -259,16 +261,6 @@ void call_for_outputs(EmbeddedCluster& cluster, const Interceptor& record) {
   value_of(client.download_outputs("made", cluster.folder + "/made"));
 }
 
-void call_for_older_masters(EmbeddedCluster& cluster, const Interceptor& record) {
-  const Client client =
-      intercepted_client(cluster, [&](admin::Envelope request, calls::Backend& network) {
-        if (!request.body.is<wire::GetStatus>()) return record(std::move(request), network);
-        return Op<wire::AdminBody>::ready(wire::AdminBody(wire::MasterStatus{.format = 11}));
-      });
-  value_of(client.tasks());
-  value_of(client.jobs());
-}
-
 TEST_CASE("every operator request is sent by a public call", "[client][coverage]") {
   RequestNames sent;  // The node threads write these.
   RequestNames sent_to_target;
@@ -301,7 +293,6 @@ TEST_CASE("every operator request is sent by a public call", "[client][coverage]
     call_for_identities(client);
     call_for_services(client, cluster.folder);
     call_for_restores(cluster, record);
-    call_for_older_masters(cluster, record);
     call_for_jobs(client, cluster.folder);
     call_for_outputs(cluster, record);
     call_for_images(client, cluster.folder);

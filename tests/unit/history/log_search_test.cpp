@@ -24,7 +24,6 @@ struct SearchWorld {
       wire::AgentRow& row = agents.rows.emplace_back();
       row.record.id = AgentId(id);
       row.connected = true;
-      row.features.push_back({wire::feature_history, ""});
     }
   }
 
@@ -170,15 +169,15 @@ TEST_CASE("following names a silent agent once, and loses none of its lines", "[
   CHECK(world.merger->result().value());
 }
 
-TEST_CASE("an old agent is named and not asked, and a search without any response fails",
+TEST_CASE("an unreachable agent is named and not asked, and a search without any response fails",
           "[logs]") {
   SearchWorld world;
   world.write(0, 1, "new\n");
   world.write(1, 1, "old\n");
-  world.agents.rows[1].features.clear();
+  world.agents.rows[1].record.state = AgentRecord::State::unreachable;
 
   CHECK(world.search({}) == "new\n");
-  CHECK_THAT(world.notes.at(0), Catch::Contains("upgrade it"));
+  CHECK_THAT(world.notes.at(0), Catch::Contains("it is unreachable"));
   CHECK(world.merger->result().value().error().code == Errc::unreachable);
   world.silent = std::to_string(0);
   CHECK(world.search({}).empty());

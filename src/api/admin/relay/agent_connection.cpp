@@ -10,7 +10,6 @@ namespace {
 constexpr Duration head_start_min = std::chrono::milliseconds(250);  // As in RFC 8305.
 // Handshakes with many agents delay each other, which must not send all of them to the master.
 constexpr Duration head_start_per_dial = std::chrono::milliseconds(2);
-constexpr Duration old_peer_wait = std::chrono::milliseconds(1500);  // For the masters' response.
 // Agents end a command whose client is silent for a minute.
 constexpr Duration tunnel_idle_max = std::chrono::seconds(90);
 constexpr Duration idle_check_interval = std::chrono::milliseconds(500);
@@ -49,9 +48,7 @@ void AgentConnection::send(Bytes message, bool is_read_only) {
   tunnel_->send(message);
 }
 
-void AgentConnection::on_open(SessionId, const Endpoint&) {
-  if (is_peer_old_) choose(Route::direct);
-}
+void AgentConnection::on_open(SessionId, const Endpoint&) {}  // The agent first says who it is.
 
 void AgentConnection::on_message(SessionId session, Bytes message) {
   if (route_ == Route::direct) return context_.handler.on_message(id_, std::move(message));
@@ -63,11 +60,10 @@ void AgentConnection::on_message(SessionId session, Bytes message) {
 }
 
 void AgentConnection::on_close(SessionId, const Error& why) {
-  if (route_ == Route::direct || is_peer_old_) return context_.handler.on_close(id_, why);
+  if (route_ == Route::direct) return context_.handler.on_close(id_, why);
   direct_ = {};
   direct_problem_ = why.context;
-  is_peer_old_ = why.code == Errc::unsupported;
-  alarm_->set(is_peer_old_ ? context_.host.now() + old_peer_wait : time_never);
+  alarm_->set(time_never);
   try_next_route();
 }
 
@@ -88,7 +84,6 @@ void AgentConnection::on_tunnel_close(const Error& why) {
 void AgentConnection::on_alarm() {
   if (route_ == Route::direct) return;
   if (route_ == Route::relayed) return close_if_idle();
-  if (is_peer_old_) return on_tunnel_close({Errc::timed_out, "no answer"});
   try_next_route();
 }
 
@@ -100,10 +95,6 @@ void AgentConnection::try_next_route() {
     return;
   }
   if (direct_) return;
-  if (is_peer_old_) {
-    direct_ = context_.host.transport().dial(agent_.endpoint, runtime::Lane::admin, *this);
-    return;
-  }
   const std::string more = tunnel_problem_->empty() ? "" : "; " + *tunnel_problem_;
   context_.handler.on_close(id_, {Errc::unreachable, direct_problem_ + more});
 }

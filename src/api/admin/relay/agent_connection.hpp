@@ -2,8 +2,7 @@
 //
 // The direct route has a head start; then it races a tunnel through the leading master. Nothing is
 // sent before the race is decided, so no request arrives twice, or at another agent that has the
-// same address. An agent of an earlier version cannot say who it is: it is believed unless the
-// masters offer a tunnel, which proves that the wanted agent is a newer one.
+// same address.
 #pragma once
 
 #include <cstddef>
@@ -61,7 +60,6 @@ class AgentConnection final : private runtime::SessionHandler, private Tunnel::O
   Route route_ = Route::undecided;
   SessionId direct_;
   std::string direct_problem_;
-  bool is_peer_old_ = false;  // The process at the endpoint does not serve `Lane::agent_admin`.
   std::unique_ptr<Tunnel> tunnel_;
   std::optional<std::string> tunnel_problem_;  // Set once no tunnel is to be tried.
   Time used_at_{};

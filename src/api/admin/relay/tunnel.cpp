@@ -89,9 +89,9 @@ void Tunnel::on_response(const Message& message) {
 void Tunnel::on_close(SessionId session, const Error& why) {
   if (session != session_) return;
   if (why.code != Errc::unsupported) return lose_master(why);
-  const Error old{why.code, "the master at " + to_string(master_) + " cannot relay; upgrade it"};
-  if (finder_.leader() == master_) return observer_.on_tunnel_close(old);
-  lose_master(old);
+  const Error refusal{why.code, "the master at " + to_string(master_) + " cannot relay"};
+  if (finder_.leader() == master_) return observer_.on_tunnel_close(refusal);
+  lose_master(refusal);
 }
 
 void Tunnel::on_alarm() {
