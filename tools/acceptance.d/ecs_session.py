@@ -58,7 +58,7 @@ class Session:
             del os.environ[name]
         os.environ.update(json.loads(self.operator.run("apis", "enable", "ecs", "--json"))["environment"],
                           HOME=cluster.directory, AWS_EC2_METADATA_DISABLED="true")
-        exports = self.operator.run("tokens", "make", "alice", "--aws").split()[1:]
+        exports = self.operator.run("tokens", "make", "--aws").split()[1:]
         os.environ.update(word.partition("=")[::2] for word in exports)
         self.ecs = self.client()
 
