@@ -55,7 +55,7 @@ class FormatCase(unittest.TestCase):
         return made
 
     def operate(self, kind: str, content: Message) -> None:
-        """Makes a call of the operator API. A new cluster answers 503 until its masters have agreed on a format."""
+        """Makes a call of the operator API. A new cluster answers 503 until it has a leader."""
         body = json.dumps({"type": kind, kind.lower(): content}).encode()
         until(lambda: request(self.shared.address, "POST", "/api/v1", body, "Content-Type: application/json").status
               == 200, 30, f"{kind} succeeds")

@@ -153,7 +153,7 @@ class OperatorTest(unittest.TestCase):
     def test_changes(self) -> None:
         """91, 98."""
         weights = [{"role": "ops", "weight": 2.5}]
-        # A new cluster answers 503 until its masters have agreed on the format of their state.
+        # A new cluster answers 503 until it has a leader.
         until(lambda: self.post(self.master, "UPDATE_WEIGHTS", {"weight_infos": weights}).status
               == 200, 30, "the weights are set")
         self.assertEqual(self.call(self.master, "GET_WEIGHTS")["weight_infos"], weights)

@@ -175,7 +175,7 @@ inline RequestDescriptor descriptor_of(const RemoveTokenRequest&) {
   return {.effect = changes_despite_migration(), .permission = for_cluster(Right::permissions)};
 }
 
-inline RequestDescriptor descriptor_of(const CheckAccess& request) {
+inline RequestDescriptor descriptor_of(const CheckAccess&) {
   return {.effect = only_reads(), .permission = for_everybody()};
 }
 

@@ -91,7 +91,7 @@ inline RequestDescriptor descriptor_of(const GetAuthority&) {
       .effect = only_reads(), .permission = for_everybody(), .routes = {"Certificates", routes}};
 }
 
-inline RequestDescriptor descriptor_of(const AddJoinTokenRequest& request) {
+inline RequestDescriptor descriptor_of(const AddJoinTokenRequest&) {
   static constexpr MethodRoute routes[] = {
       {.http = "POST join-tokens",
        .call = "create_join_token",

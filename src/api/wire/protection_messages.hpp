@@ -114,7 +114,7 @@ inline RequestDescriptor descriptor_of(const GetVolumeProtection&) {
           .routes = {"Volumes", routes}};
 }
 
-inline RequestDescriptor descriptor_of(const RecoverVolumeRequest& request) {
+inline RequestDescriptor descriptor_of(const RecoverVolumeRequest&) {
   static constexpr MethodRoute routes[] = {
       {.http = "POST volumes/{name}/recover",
        .call = "recover_volumes",

@@ -485,7 +485,7 @@ Result<ChangedService> deploy(const ClusterState& state, const ServiceRecord* kn
   const ServiceVersion* version = find_version(service, target);
   const bool is_unchanged =
       running != nullptr && has_same_tasks(*running, job, service.current != 0);
-  auto images = images_to_deploy(state, request, version, is_unchanged);
+  auto images = images_to_deploy(request, version, is_unchanged);
   if (!images) return std::move(images).error();
   if (!is_unchanged || images->pins != version->images || has_failed_instance(*running)) {
     auto added = add_version(state, std::move(service), job, request.settings, instances, origin,

@@ -2,8 +2,7 @@
 
 namespace cluster::services {
 
-Result<VersionImages> images_to_deploy(const ClusterState& state,
-                                       const wire::DeployRequest& request,
+Result<VersionImages> images_to_deploy(const wire::DeployRequest& request,
                                        const ServiceVersion* running, bool has_same_tasks) {
   constexpr std::size_t problem_size_max = 500;
   VersionImages images;

@@ -25,8 +25,8 @@ struct VersionImages {
 
 // Returns the images of the version that a request deploys. `running` is the version that the
 // service has or goes to, or null. A tag that could not be looked up keeps its digest.
-Result<VersionImages> images_to_deploy(const ClusterState&, const wire::DeployRequest&,
-                                       const ServiceVersion* running, bool has_same_tasks);
+Result<VersionImages> images_to_deploy(const wire::DeployRequest&, const ServiceVersion* running,
+                                       bool has_same_tasks);
 
 // Combines what several agents have answered about one image: a digest or `digest_varies`. Fails
 // with the first error if none has a digest.

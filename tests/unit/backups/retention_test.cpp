@@ -76,7 +76,7 @@ struct RetentionWorld : planner::PlannerWorld {
   void restore(std::uint64_t number, const std::string& agent = "a") {
     RecoveredVolume restored{"data", history.identity, *find_backup(history, number)};
     restored.identity.generation += 1;
-    for (int i = 0; i < 2; ++i) note_restore(history, state, restored, agent);
+    for (int i = 0; i < 2; ++i) note_restore(history, restored, agent);
   }
   VolumeProtection shown() const { return list_protection(known).at(0).row; }
 

@@ -234,8 +234,8 @@ void change_holder(VolumeBackupHistory& history, const std::string& holder) {
     history.expired.push_back({.holder = before});
 }
 
-void note_restore(VolumeBackupHistory& history, const ClusterState& state,
-                  const RecoveredVolume& restored, const std::string& agent) {
+void note_restore(VolumeBackupHistory& history, const RecoveredVolume& restored,
+                  const std::string& agent) {
   const std::uint64_t generation = restored.identity.generation;
   if (history.restored < generation) {
     const std::uint64_t number = restored.origin.empty() ? restored.backup.number : 0;

@@ -55,8 +55,7 @@ std::string present_id(const VolumeHome&);
 void note_problem(VolumeBackupHistory&, VolumeBackupObstacle, std::string text);
 void change_holder(VolumeBackupHistory&, const std::string& holder);
 // Records that the volume continues from a backup, on this agent. It may be repeated.
-void note_restore(VolumeBackupHistory&, const ClusterState&, const RecoveredVolume&,
-                  const std::string& agent);
+void note_restore(VolumeBackupHistory&, const RecoveredVolume&, const std::string& agent);
 // True from `volumes use --on` until the task starts. The home may be null.
 bool awaits_chosen_copy(const VolumeHome*);
 // Records that an operator has gone back to a copy from which the later backups do not descend.

@@ -72,7 +72,7 @@ std::optional<SetDocument> next_history_change(const ClusterState& state,
   for (const RecoveredVolume& one : recovery.volumes) {
     auto change = documents::volume_backups.update(
         state, key_of_backups(one.volume, one.identity.id),
-        [&](VolumeBackupHistory& history) { note_restore(history, state, one, recovery.to); });
+        [&](VolumeBackupHistory& history) { note_restore(history, one, recovery.to); });
     if (change) return change;
   }
   // The backups of a replaced volume stay, but nobody should take it for lost any more.
