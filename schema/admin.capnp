@@ -235,7 +235,7 @@ struct StartExec {
   rows @6 :UInt16;
   columns @7 :UInt16;
   container @8 :Text;             # Empty: where the task's own command runs.
-  wantsStamps @9 :Bool;
+  retiredWantsStamps @9 :Bool;
 }
 
 struct WriteExec {
@@ -356,7 +356,7 @@ struct VolumePart {
   backup @7 :UInt64;
   peer @8 :Text;
   peerAgent @9 :Text;
-  kept @10 :List(UInt64);
+  retiredKept @10 :List(UInt64);
   targetIdentity @11 :Text;
 }
 
@@ -693,7 +693,7 @@ struct AdminMessage {
   token @66 :Text;                # Proves who the sender is, instead of its certificate.
   at @41 :Spec.Endpoint;          # For a node's own socket: the process to ask. Absent: the node.
   atAgent @115 :Text;              # Not empty: `at` is the endpoint of the agent with this id.
-  knowsProjects @152 :Bool;       # The sender can decode qualified ids.
+  knowsProjects @152 :Bool;       # Only for 1.1.0: clients always set it. Retire it.
   isForHome @206 :Bool;           # The receiver should respond in place of the leader.
   union {
     none @1 :Void;                # An empty message; never valid.

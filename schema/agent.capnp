@@ -22,9 +22,9 @@ struct RegisterAgentRequest {
   isolation @5 :Text;
   tasks @6 :List(AgentTask);
   problems @7 :List(Spec.AgentProblem);
-  features @8 :List(Spec.AgentFeature);  # Absent: an agent that knows no settings.
+  features @8 :List(Spec.AgentFeature);
   attributes @9 :List(Spec.Label);
-  removesVolumes @10 :Bool;       # True if the agent knows `removeVolume`.
+  removesVolumes @10 :Bool;       # Only for 1.1.0: it is always true. Retire it.
   reserved @11 :List(Registry.Reservation);  # Parts of `total`.
   volumes @12 :Text;              # A VolumeReport as JSON. Empty: the agent sends none.
   boot @13 :Text;                 # This and the next field are those of Registry.AgentHolder.
@@ -44,12 +44,13 @@ struct AgentRegistered {
   cluster @0 :UInt64;
   term @1 :UInt64;
   pingInterval @2 :Int64;         # Microseconds.
-  hearsCondition @3 :Bool;        # True if the master knows AgentCondition.
-  hearsExecutors @4 :Bool;        # True if the master knows AgentExecutorMessage.
-  hearsAccess @5 :Bool;           # True if the master knows AccessQuestion.
-  hearsLoad @6 :Bool;             # True if the master knows LoadReport.
-  hearsLease @7 :Bool;            # True if the master knows `leaseRenewal`.
-  hearsJobFiles @8 :Bool;         # True if the master knows JobFilesQuery.
+  # Only for 1.1.0: these are always true. Retire all but `hearsLease`.
+  hearsCondition @3 :Bool;
+  hearsExecutors @4 :Bool;
+  hearsAccess @5 :Bool;
+  hearsLoad @6 :Bool;
+  hearsLease @7 :Bool;            # False: the master is too old, and the agent leaves it.
+  hearsJobFiles @8 :Bool;
 }
 
 struct JobFilesQuery {

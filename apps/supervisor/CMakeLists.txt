@@ -31,7 +31,6 @@ add_executable(cluster_supervisor ${sources}
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/references.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/reserved_file.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/run_files.cpp
-  ${PROJECT_SOURCE_DIR}/src/agentlib/volumes/file_stamps.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/volumes/tar_listing.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/storage/task_pause.cpp
   ${PROJECT_SOURCE_DIR}/src/base/check.cpp

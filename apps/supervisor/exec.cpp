@@ -31,6 +31,7 @@
 #include "agentlib/process/run_files.hpp"
 #include "agentlib/storage/task_pause.hpp"
 #include "base/files/file_stream.hpp"
+#include "base/files/whole_file.hpp"
 #include "base/task/check_label.hpp"
 #include "exec_identity.hpp"
 #include "exec_secrets.hpp"
@@ -44,9 +45,7 @@
 #include "task_user.hpp"
 #include "terminal.hpp"
 #include "volumes/volume_archive.hpp"
-#include "volumes/volume_files.hpp"
 #include "volumes/volume_owners.hpp"
-#include "volumes/volume_sync.hpp"
 
 namespace {
 
@@ -54,6 +53,7 @@ using namespace cluster::agentlib;
 
 // After a hangup, the command has this time to end.
 constexpr int hangup_pause_ms = 500;
+constexpr int pause_silence_max_ms = 30'000;
 constexpr int stray_pause_ms = 5;
 constexpr int stray_rounds_max = 2000;
 
@@ -69,7 +69,7 @@ struct Request {
   CheckedServer server{};  // Only for a network check.
 
   bool is_check() const { return way == exec_tcp || way == exec_http || way == exec_https; }
-  bool is_of_volumes() const { return way.ends_with("-volume") || way.ends_with("-copies"); }
+  bool is_of_volumes() const { return way.ends_with("-volume"); }
 };
 
 void report_failure(const std::string& what, int error) {
@@ -358,49 +358,38 @@ int run_watched(int task, Command command, bool spares_children = false) {
   return 0;
 }
 
-// Returns the exit code.
-int run_volume_copy(const Request& request, const std::string& place, const std::string& settings) {
-  const std::string& volume = request.arguments[0];
-  const bool is_last = request.arguments.back() == last_copy_word;
-  if (request.way == exec_read_volume) return write_archive(volume);
-  if (request.way == exec_write_volume) return replace_by_archive(volume, place);
-  if (request.way == exec_unpack_volume) return unpack_archive(volume);
-  if (request.way == exec_pause_volume) return keep_paused(request.arguments);
-  if (request.way == exec_serve_volume) {
-    const bool sends_stamps = request.arguments.size() > 1 && request.arguments[1] == stamps_word;
-    return serve_volume(settings, volume, is_last, sends_stamps);
+int report_pause_problem(const std::string& problem) {
+  complain(problem);
+  return 1;
+}
+
+// Carries out `exec_pause_volume`, and returns the exit code. The caller resumes the tasks.
+int keep_paused(const std::vector<std::string>& runs) {
+  if (const std::string problem = pause_tasks(runs); !problem.empty())
+    return report_pause_problem(problem);
+  if (write_all(1, "paused\n") != 0) return 1;
+  pollfd input{.fd = 0, .events = POLLIN, .revents = 0};
+  while (::poll(&input, 1, pause_silence_max_ms) > 0) {
+    char heartbeat = 0;
+    if (::read(0, &heartbeat, 1) == 1) continue;
+    if (are_paused(runs)) return 0;
+    return report_pause_problem("a task has started or gone on during the copy; try again");
   }
-  if (request.way == exec_fetch_volume) return fetch_volume(volume, is_last);
-  if (request.way == exec_begin_copies) return begin_copies(settings, request.arguments);
-  return finish_copies(settings, request.arguments, request.variables);
+  return report_pause_problem("the copy made no progress, so the tasks were resumed; try again");
 }
 
 // Copies of volumes enter no task.
 int copy_volume(const Request& request) {
-  std::string place;
-  if (request.way == exec_write_volume) {
-    place = request.arguments[1];
-    if (::mkdtemp(place.data()) == nullptr) {
-      return report_failure("cannot create " + place, errno), 1;
-    }
-  }
-  const bool sends = request.way == exec_serve_volume || request.way.ends_with("-copies");
-  const std::string settings = sends ? write_sender_settings() : "";
-  if (sends && settings.empty())
-    return report_failure("cannot write to /dev/shm or /tmp", errno), 1;
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   const int code = run_watched(-1, [&] {
     ::setsid();
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     reset_signals();
-    ::_exit(run_volume_copy(request, place, settings));
+    if (request.way == exec_read_volume) ::_exit(write_archive(request.arguments[0]));
+    if (request.way == exec_unpack_volume) ::_exit(unpack_archive(request.arguments[0]));
+    ::_exit(keep_paused(request.arguments));
   });
-  if (sends) ::unlink(settings.c_str());
-  if (request.way == exec_finish_copies) resume_tasks(request.variables);
   if (request.way == exec_pause_volume) resume_tasks(request.arguments);
-  ::close(exec_link_file);
-  // That may take long. Neither the agent, when it stops, nor tasks with this volume wait for it.
-  if (!place.empty() && ::fork() <= 0) remove_place(place);
   return code;
 }
 

@@ -9,7 +9,7 @@
 // It also copies the task's output to its files.
 //
 // `cluster-supervisor DIRECTORY` starts a single supervisor, and exits once the task runs. Agents
-// of earlier versions use it, and agents that try what their machine supports.
+// use it to try what their machine supports.
 #include <fcntl.h>
 #include <signal.h>
 #include <unistd.h>

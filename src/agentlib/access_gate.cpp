@@ -87,7 +87,7 @@ void AccessGate::decide(wire::AccessQuery question, OnWholeVerdict on_verdict) {
   // A token replaces the certificate, even that of a master.
   const bool is_trusted = caller.is_trusted && caller.token.empty();
   const bool needs_no_record = is_open && question.right != Right::exec;
-  if (is_trusted || needs_no_record || (!must_verify && master_.has_no_permissions()))
+  if (is_trusted || needs_no_record || (!must_verify && master_.is_standalone()))
     return on_verdict({.refusal = ""});
   const bool lacks_role = question.right == Right::output && question.role.empty() &&
                           question.framework == jobs_framework();
@@ -159,7 +159,7 @@ void AccessGate::report(wire::AccessQuery query) {
   if (auto user = impersonated_caller(query.caller)) query.caller = *std::move(user);
   if (query.caller.token.size() > access_query_size_max) query.caller.token.clear();
   query.id = ++last_id_;
-  query.is_filter = true;  // Older masters take it for a question, and must record no refusal.
+  query.is_filter = true;  // The leader must record no refusal.
   master_.ask(query);
   if (unconfirmed_reports_.size() < unconfirmed_reports_max)
     unconfirmed_reports_.emplace(last_id_, std::move(query));
@@ -197,16 +197,12 @@ void AccessGate::on_verdict(const wire::AccessVerdict& verdict) {
   unconfirmed_reports_.erase(verdict.id);
   const auto open = open_.extract(verdict.id);
   if (!open) return;
-  const Caller& caller = open.mapped().question.caller;
-  const bool has_only_token = caller.name == anonymous_peer || is_task_token(caller.token);
-  const bool is_unverified = has_only_token && !verdict.is_enforced && !verdict.is_verified;
-  const std::string refusal =
-      is_unverified ? "the leading master cannot verify this token; upgrade it" : verdict.refusal;
   // A limit that was just raised must not cost a team its images.
   if (!open.mapped().question.wants_image_allowance)
-    remember(key_of(open.mapped().question), refusal);
+    remember(key_of(open.mapped().question), verdict.refusal);
   set_alarm();
-  open.mapped().on_verdict({.refusal = refusal, .image_allowance = verdict.image_allowance});
+  open.mapped().on_verdict(
+      {.refusal = verdict.refusal, .image_allowance = verdict.image_allowance});
 }
 
 void AccessGate::remember(const std::string& key, const std::string& refusal) {

@@ -24,10 +24,10 @@ namespace cluster::agentlib {
 class AccessGate {
  public:
   struct Master {
-    // Sends a question. Returns false if there is no master now that knows it.
+    // Sends a question. Returns false if there is no master now.
     std::function<bool(const wire::AccessQuery&)> ask;
-    // Returns true if no master that this agent has can know permissions.
-    std::function<bool()> has_no_permissions;
+    // Returns true if the agent serves no cluster, which leaves it without permissions.
+    std::function<bool()> is_standalone;
     // Returns why there is no leading master, "the master at 10.0.0.1:5050 did not answer in time";
     // "" if there is one.
     std::function<std::string()> problem;

@@ -20,7 +20,6 @@
 #include "api/wire/job_file_messages.hpp"
 #include "api/wire/member_messages.hpp"
 #include "api/wire/volume_messages.hpp"
-#include "api/wire/without_projects.hpp"
 #include "base/reasons/sentences.hpp"
 #include "base/task/setting_checks.hpp"
 #include "base/task/spec_rules.hpp"
@@ -87,7 +86,6 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
     return on_close(session, decoded.error());
   }
   Need need = need_of(session, decoded->body);
-  if (!decoded->knows_projects) without_projects_.insert(session);
   Caller caller = sessions_[session];
   if (!decoded->token.empty()) caller.token = decoded->token;
   if (HistoryService::serves(decoded->body)) {
@@ -197,12 +195,8 @@ AdminService::Need AdminService::need_of(runtime::SessionId session,
               .task = {start->framework, start->task},
               .reader = has_reader ? TaskId(start->arguments[0]) : TaskId()};
     }
-    if (start->kind == wire::ExecKind::serve_volume && !start->arguments.empty()) {
-      return {.right = Right::agents, .task = {}, .volume = start->arguments[0]};
-    }
     if (start->kind == wire::ExecKind::read_job_files)
       return {.right = Right::output, .task = {}, .volume = job_files_in_query};
-    if (is_volume_copy(start->kind)) return {Right::agents, {}};
     if (start->kind == wire::ExecKind::signal || start->kind == wire::ExecKind::pause)
       return {Right::kill, {start->framework, start->task}};
     const bool only_reads = start->kind == wire::ExecKind::read_files;
@@ -330,7 +324,8 @@ void AdminService::start_exec(runtime::SessionId session, std::uint64_t id,
                               const wire::StartExec& start) {
   if (start.kind == wire::ExecKind::read_outputs) return start_copy(session, id, start);
   if (start.kind == wire::ExecKind::read_job_files) return start_job_file_copy(session, id, start);
-  if (is_volume_copy(start.kind)) return start_volume_copy(session, id, start);
+  if (start.kind > wire::ExecKind::input && start.kind < wire::ExecKind::connect)
+    return refuse(session, id, Errc::unsupported, "this client is older than 1.1.0; upgrade it");
   const TaskKey key{start.framework, start.task};
   // After a lost connection, a client may still want the last output of an ended task.
   const bool is_input = start.kind == wire::ExecKind::input;
@@ -418,17 +413,6 @@ void AdminService::start_job_file_copy(runtime::SessionId session, std::uint64_t
   if (trust_copy(session, id, start.session)) commands_.start(entry, answerer(session, id));
 }
 
-void AdminService::start_volume_copy(runtime::SessionId session, std::uint64_t id,
-                                     const wire::StartExec& start) {
-  if (!trust_copy(session, id, start.session)) return;
-  copies_.prepare(start, lifeline_.guard([this, session, id](Result<TaskEntry> entry) {
-    if (!entry) return refuse(session, id, entry.error().code, entry.error().context);
-    // The tool may have gone while the last task was ending.
-    if (session && !sessions_.contains(session)) return;
-    commands_.start(*entry, answerer(session, id));
-  }));
-}
-
 TaskCommands::Answer AdminService::answerer(runtime::SessionId session, std::uint64_t id) {
   return lifeline_.guard([this, session, id](Result<wire::AdminBody> body) {
     if (body) {
@@ -441,7 +425,6 @@ TaskCommands::Answer AdminService::answerer(runtime::SessionId session, std::uin
 
 void AdminService::on_close(runtime::SessionId session, const Error&) {
   sessions_.erase(session);
-  without_projects_.erase(session);
   copies_.on_close(session);
   if (const auto started = started_.extract(session)) {
     for (const auto& [command, need] : started.mapped()) {
@@ -464,7 +447,6 @@ void AdminService::answer(runtime::SessionId session, std::uint64_t id, wire::Ad
     if (const auto asked = asked_.extract(id)) asked.mapped()(std::move(body));
     return;
   }
-  if (without_projects_.contains(session)) body = wire::without_projects(std::move(body));
   connections_.send(session, wire::encode(wire::AdminMessage{id, std::move(body)}));
 }
 

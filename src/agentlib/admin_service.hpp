@@ -99,7 +99,6 @@ class AdminService final : public relay::ClientHandler {
   bool trust_copy(runtime::SessionId session, std::uint64_t id, std::uint64_t copy);
   void start_copy(runtime::SessionId session, std::uint64_t id, const wire::StartExec&);
   void start_job_file_copy(runtime::SessionId session, std::uint64_t id, const wire::StartExec&);
-  void start_volume_copy(runtime::SessionId session, std::uint64_t id, const wire::StartExec&);
   TaskCommands::Answer answerer(runtime::SessionId session, std::uint64_t id);
   void begin_read(runtime::SessionId session, std::uint64_t id, const wire::ReadTaskLog&);
   void hold(runtime::SessionId session, std::uint64_t id, const wire::ReadTaskLog&);
@@ -120,7 +119,6 @@ class AdminService final : public relay::ClientHandler {
   const bool has_network_;
   const std::vector<std::string> host_paths_;
   std::map<runtime::SessionId, Caller> sessions_;
-  std::set<runtime::SessionId> without_projects_;  // Their clients know no projects.
   // The commands that each session has started, and what they need. Most end with it.
   std::map<runtime::SessionId, std::map<std::uint64_t, Need>> started_;
   std::string directory_;

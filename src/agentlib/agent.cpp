@@ -9,6 +9,7 @@
 #include "agentlib/audit_texts.hpp"
 #include "agentlib/limits/machine.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "formats/agent_directory/agent_directory.hpp"
 
 namespace cluster {
 
@@ -52,6 +53,7 @@ Result<Agent> AgentParts::start(Runtime& runtime, AgentOptions options, const Ag
   const AgentId fresh = options.initial_id ? options.initial_id : make_agent_id();
   auto opened = open_lmdb_checkpoint(options.directory, fresh);
   if (!opened) return std::move(opened).error();
+  convert_agent_directory(options.directory);
   if (opened->saved.identity.agent == retired) {
     const AgentId next = fresh == retired ? make_agent_id() : fresh;
     if (auto taken = take_new_id(*opened, next); !taken) return std::move(taken).error();

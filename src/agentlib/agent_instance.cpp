@@ -117,6 +117,7 @@ Result<void> AgentInstance::open(AgentOptions options, OpenedCheckpoint opened,
   warn_of_unmanaged_data(directory, modules, logger);
   features = std::move(support.features);
   network = support.network;
+  // Only for 1.1.0: its masters and clients look for these features. Delete the loop.
   for (const char* name : {wire::feature_relay, wire::feature_disk_reports, wire::feature_history,
                            wire::feature_anonymous})
     features.push_back({.name = name, .missing = ""});
@@ -202,7 +203,7 @@ Result<void> AgentInstance::open_on_node(const AgentOptions& options, Saved save
       host,
       AccessGate::Master{
           .ask = [this](const wire::AccessQuery& question) { return driver->ask(question); },
-          .has_no_permissions = [this] { return driver->core().has_no_permissions(); },
+          .is_standalone = [this] { return driver->core().is_standalone(); },
           .problem = [this] { return driver->core().problem(); }},
       load_removed_masters(directory), directory);
   driver = std::make_unique<AgentDriver>(
@@ -273,7 +274,7 @@ Result<void> AgentInstance::open_on_node(const AgentOptions& options, Saved save
                                     .ask = make_asker(),
                                     .supervisor = supervisor_path,
                                     .report = [volumes = inventory] { volumes->refresh(); }};
-  copies = modules.volumes ? modules.volumes->open_requests(host, *commands, *monitor, of_copies)
+  copies = modules.volumes ? modules.volumes->open_requests(host, *monitor, of_copies)
                            : refuse_volume_requests(id);
   admin = std::make_unique<AdminService>(
       host, *gate, *launcher, *commands, *monitor, *copies, images.get(),

@@ -43,14 +43,9 @@ std::vector<std::string> audit_texts_of(const wire::StartExec& start) {
     case Kind::write_files: return {with_arguments("(write files)", words)};
     case Kind::signal: return {with_arguments("signal", words)};
     case Kind::pause: return {with_arguments("", words)};
-    case Kind::read_volume: return {with_arguments("back up volume", words)};
-    case Kind::write_volume:
-    case Kind::create_volume: return {with_arguments("restore volume", words)};
-    case Kind::copy_volume: return {with_arguments("copy volumes", words)};
     case Kind::read_files:
     case Kind::read_outputs:
     case Kind::read_job_files:
-    case Kind::serve_volume:
     // Clients repeat these, so the leader records the use of the right `exec` instead.
     case Kind::input:
     case Kind::connect:
@@ -63,6 +58,7 @@ std::vector<std::string> audit_texts_of(const wire::StartVolumeOperation& start)
   using Kind = wire::VolumeOperationKind;
   const char* action = "";
   switch (start.kind) {
+    case Kind::retired_11:
     case Kind::discard:
     case Kind::send_changes:
     case Kind::send_backup: return {};
@@ -77,7 +73,6 @@ std::vector<std::string> audit_texts_of(const wire::StartVolumeOperation& start)
     case Kind::restore:
     case Kind::recover: action = "restore volume"; break;
     case Kind::receive_changes: action = "receive volume"; break;
-    case Kind::prune_backups:
     case Kind::remove_backup: action = "remove backups of volume"; break;
   }
   std::vector<std::string> texts;

@@ -39,7 +39,6 @@ void AgentCore::register_on(LinkId link, Effects& effects) {
                                   .problems = registered_with_,
                                   .features = options_.features,
                                   .attributes = attributes,
-                                  .removes_volumes = true,
                                   .reserved = options_.reserved,
                                   .volumes = options_.volumes,
                                   .boot = options_.holder.boot,
@@ -170,7 +169,7 @@ void AgentCore::receive(const Timestamp&, const wire::JobFilesRelease& release, 
 }
 
 void AgentCore::on_held_files(const wire::JobFilesQuery& held, Effects& effects) {
-  if (is_registered() && review_files_at_ != time_never && held != wire::JobFilesQuery())
+  if (is_registered() && held != wire::JobFilesQuery())
     effects.now.push_back(Send{.link = link_.link(), .message = held});
 }
 
@@ -179,7 +178,7 @@ void AgentCore::on_load(const wire::LoadReport& report, Effects& effects) {
 }
 
 void AgentCore::tell_load(Effects& effects) {
-  if (is_registered() && hears_load_ && load_)
+  if (is_registered() && load_)
     effects.now.push_back(Send{.link = link_.link(), .message = *load_});
 }
 
@@ -203,7 +202,7 @@ void AgentCore::on_volume_removed(const std::string& volume, const std::string& 
 }
 
 bool AgentCore::on_access_query(const wire::AccessQuery& question, Effects& effects) {
-  if (!is_registered() || !hears_access_) return false;
+  if (!is_registered()) return false;
   effects.now.push_back(Send{.link = link_.link(), .message = question});
   return true;
 }
@@ -221,8 +220,6 @@ void AgentCore::renew_lease(const Timestamp& at, Effects& effects) {
   if (fence_.check_expiry(at.now)) tell_problems(effects);
   const auto request = fence_.take_due_request(at.now);
   if (!request) return;
-  // A leader that grants no leases relies on none, so hearing from it is enough.
-  if (!hears_lease_) return receive(at, *request, effects);
   effects.now.push_back(Send{.link = link_.link(), .message = *request});
 }
 
@@ -242,6 +239,13 @@ void AgentCore::receive(const Timestamp& at, const wire::AgentRegistered& regist
     logger_.error("wrong cluster", "why", why);
     return link_.on_refused(at.now, std::move(why), effects);
   }
+  if (registered.is_master_too_old) {
+    std::string why = "the master at " + to_string(link_.master()) +
+                      " is older than 1.1.0: upgrade the cluster to 1.1.0 first, or stop all "
+                      "masters and upgrade them together";
+    logger_.error("the master is too old", "why", why);
+    return link_.on_refused(at.now, std::move(why), effects);
+  }
   // A master that was replaced without knowing it has missed newer commits: it would run tasks that
   // have ended, and kill new ones.
   if (registered.term < identity_.term) {
@@ -256,12 +260,7 @@ void AgentCore::receive(const Timestamp& at, const wire::AgentRegistered& regist
     identity_ = std::move(now);
     is_identity_saved_ = false;
   }
-  hears_problems_ = registered.hears_condition;
-  hears_executors_ = registered.hears_executors;
-  hears_access_ = registered.hears_access;
-  hears_load_ = registered.hears_load;
-  hears_lease_ = registered.hears_lease;
-  review_files_at_ = registered.hears_job_files ? at.now : time_never;
+  review_files_at_ = at.now;
   bool is_new = !is_registered();
   link_.on_registered(at.now, registered.ping_interval);
   fence_.on_registered();
@@ -398,7 +397,7 @@ Result<void> AgentCore::on_executor_update(const Timestamp& at, const TaskKey& e
 
 Result<void> AgentCore::on_executor_data(const TaskKey& executor, Bytes data, Effects& effects) {
   if (auto checked = tasks_.check_sender(executor); !checked) return checked;
-  if (!is_registered() || !hears_executors_) return {};
+  if (!is_registered()) return {};
   effects.now.push_back(Send{
       .link = link_.link(),
       .message = wire::AgentExecutorMessage{executor.framework, executor.task, std::move(data)}});
@@ -501,7 +500,7 @@ std::vector<AgentProblem> AgentCore::all_problems() const {
 }
 
 void AgentCore::tell_problems(Effects& effects) {
-  if (!is_registered() || !hears_problems_) return;
+  if (!is_registered()) return;
   effects.now.push_back(Send{.link = link_.link(),
                              .message = wire::AgentCondition{.problems = all_problems(),
                                                              .volumes = options_.volumes,

@@ -99,8 +99,7 @@ class AgentCore {
   void set_variable(const std::string& name, std::string value) {
     tasks_.set_variable(name, std::move(value));
   }
-  // Asks the master about somebody's rights; `GiveVerdict` follows. Returns false if there is no
-  // master that knows the question.
+  // Asks the master about somebody's rights; `GiveVerdict` follows. Returns false without a master.
   bool on_access_query(const wire::AccessQuery&, Effects&);
   // Sends the report if this master has asked for reports.
   void on_disk_report(const wire::DiskReport&, Effects&);
@@ -123,10 +122,7 @@ class AgentCore {
   const Identity& identity() const { return identity_; }
   bool is_registered() const { return link_.is_registered(); }
   const Endpoint& home() const { return link_.master(); }  // Only while it is registered.
-  // True if the agent serves no cluster, or a master of a version without permissions.
-  bool has_no_permissions() const {
-    return options_.link.masters.empty() || (is_registered() && !hears_access_);
-  }
+  bool is_standalone() const { return options_.link.masters.empty(); }  // It serves no cluster.
   const std::string& problem() const { return link_.problem(); }
   const Tasks& tasks() const { return tasks_; }
   const CoreOptions& options() const { return options_; }
@@ -183,14 +179,9 @@ class AgentCore {
   std::vector<AgentProblem> registered_with_;
   // Resources or features have changed since the last request to register.
   bool has_new_description_ = false;
-  bool has_new_condition_ = false;  // The same for volumes and the certificate.
-  LinkId disk_link_;                // The last `DiskWatchList` came on this link.
-  bool hears_problems_ = false;
-  bool hears_executors_ = false;
-  bool hears_access_ = false;
-  bool hears_load_ = false;
-  bool hears_lease_ = false;
-  Time review_files_at_ = time_never;  // It is never if the master knows no JobFilesQuery.
+  bool has_new_condition_ = false;     // The same for volumes and the certificate.
+  LinkId disk_link_;                   // The last `DiskWatchList` came on this link.
+  Time review_files_at_ = time_never;  // When the next JobFilesQuery is due.
   std::optional<wire::LoadReport> load_;
   bool has_resumed_ = false;
   std::uint64_t registrations_ = 0;

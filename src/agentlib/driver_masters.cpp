@@ -87,8 +87,8 @@ void AgentDriver::perform(const Send& send) {
   } else if (const auto* request = send.message.get_if<wire::RegisterAgentRequest>()) {
     wire::RegisterAgentRequest dated = *request;
     dated.clock = host_.wall_now();
-    dated.accepts_home = options_.link.accepts_home;
-    dated.is_moving = dated.accepts_home && connection_.is_moving();
+    dated.accepts_home = true;
+    dated.is_moving = connection_.is_moving();
     connection_.send(wire::encode(wire::AgentMessage(std::move(dated))));
   } else if (send.message.is<wire::AgentPong>()) {
     const wire::AgentPong pong{.clock = host_.wall_now()};

@@ -1,7 +1,7 @@
 // Decides which master is an agent's home and which its standby, and when they change places. Pure.
 //
-// `MasterLink` finds the first master. If that one sends no notices, as a single master or one of
-// release 1.0, its connection is the only one and carries one session.
+// `MasterLink` finds the first master. If that one sends no notices, as a single master does, its
+// connection is the only one and carries one session.
 #pragma once
 
 #include <cstddef>

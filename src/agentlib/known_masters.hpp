@@ -15,7 +15,7 @@ class KnownMasters {
   KnownMasters(std::string directory, std::vector<Endpoint> configured);
 
   std::vector<Endpoint> all() const;  // The current masters, and then the other configured ones.
-  // Takes what the leader has said, and returns true if it is news. Earlier versions say nothing.
+  // Takes what the leader has said, and returns true if it is news. An empty list is ignored.
   bool update(const std::vector<Endpoint>& current);
   int save() const;  // Returns 0 or an errno.
 

@@ -16,7 +16,6 @@ struct LinkOptions {
   Duration retry_max = std::chrono::seconds(2);
   Duration register_timeout = std::chrono::seconds(10);
   std::uint64_t seed = 1;
-  bool accepts_home = true;  // False: it connects only to leaders, like an agent of release 1.0.
 };
 
 class MasterLink {

@@ -26,9 +26,6 @@ Result<void> Core::open_relay(const AgentId& id, const wire::OpenRelay& open,
                               Effects& effects) const {
   const SessionId session = parts_.agents.session_of(id);
   if (!session) return Error{Errc::unreachable, "the agent is not connected to the leader"};
-  if (!unmet_need({wire::feature_relay}, parts_.agents.features(id)).empty()) {
-    return Error{Errc::unsupported, "the agent's version cannot use the relay; upgrade it"};
-  }
   effects.send(session, wire::AgentMessage(open));
   return {};
 }

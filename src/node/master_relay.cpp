@@ -39,13 +39,6 @@ void MasterRelay::invite(const AgentId& agent, relay::Ticket ticket) {
   master_.act(lifeline_.guard(
       [this, agent, ticket](master::Timestamp at, master::Core* core, master::Effects& effects) {
         if (core == nullptr) return hub_.refuse(ticket, relay::Redirect{master_.leader()});
-        if (hub_.is_anonymous(ticket) && !core->origin_of(agent).empty() &&
-            !unmet_need({wire::feature_anonymous}, *core->features(agent)).empty()) {
-          return hub_.refuse(
-              ticket, relay::Closed{{Errc::unsupported,
-                                     "agent " + agent.value() +
-                                         " serves only clients with a certificate; upgrade it"}});
-        }
         const auto sent = core->open_relay(agent, wire::OpenRelay{ticket.value()}, effects);
         if (sent) return;
         Error why = sent.error();

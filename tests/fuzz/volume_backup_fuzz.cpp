@@ -1,11 +1,10 @@
-// link: cluster::backups cluster_operator cluster::agentlib
-// Manifests, records and names of backups, credentials for S3, and the stamps of a move.
+// link: cluster::backups cluster_operator
+// Manifests, records and names of backups, and credentials for S3.
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "agentlib/volumes/file_stamps.hpp"
 #include "api/model/volume_backups.hpp"
 #include "base/check.hpp"
 #include "client/backups/store/catalog.hpp"
@@ -24,10 +23,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     CLUSTER_CHECK(parse_volume_backup_history(to_json(*history)).has_value(), "it is read again");
   if (const auto recovery = parse_volume_recovery(text))
     CLUSTER_CHECK(parse_volume_recovery(to_json(*recovery)).has_value(), "it is read again");
-  if (const auto stamps = agentlib::decode_stamps(text)) {
-    CLUSTER_CHECK(agentlib::decode_stamps(agentlib::encode_stamps(*stamps)) == stamps,
-                  "they are read again");
-  }
   if (const auto variables = operators::parse_s3_credentials(text)) {
     for (const auto& [name, value] : *variables)
       CLUSTER_CHECK(name.starts_with("AWS_") || name == "RCLONE_S3_CHUNK_SIZE" ||
@@ -48,7 +43,5 @@ std::vector<std::string> fuzz_corpus() {
               .format = 1, .size = 9, .sha256 = std::string(64, 'a'), .parts = {"db.0"}}),
           to_json(VolumeBackupHistory{.volume = "data", .backups = {{.number = 1, .holder = "a"}}}),
           to_json(VolumeRecovery{.to = "a", .volumes = {{.volume = "data"}}}),
-          "17 4 1\n18 0 0\n",
-          "db.0-20250131T020000Z.dump",
-          "AWS_ACCESS_KEY_ID=a\nAWS_SECRET_ACCESS_KEY=b"};
+          "db.0-20250131T020000Z.dump", "AWS_ACCESS_KEY_ID=a\nAWS_SECRET_ACCESS_KEY=b"};
 }

@@ -36,10 +36,9 @@ CLUSTER_FIELDS_OF(EndTask, key, status, steps);
 CLUSTER_FIELDS_OF(Audited, who, what, at, from, receipt, expected);
 CLUSTER_FIELDS_OF(wire::AgentTask, framework, status);
 CLUSTER_FIELDS_OF(wire::RegisterAgentRequest, agent, cluster, hostname, endpoint, total, isolation,
-                  tasks, problems, features, attributes, removes_volumes, reserved, volumes, boot,
-                  directory, unreached_leader, version, certificate, network);
-CLUSTER_FIELDS_OF(wire::AgentRegistered, cluster, term, ping_interval, hears_condition,
-                  hears_executors, hears_access, hears_load);
+                  tasks, problems, features, attributes, reserved, volumes, boot, directory,
+                  unreached_leader, version, certificate, network);
+CLUSTER_FIELDS_OF(wire::AgentRegistered, cluster, term, ping_interval);
 CLUSTER_FIELDS_OF(wire::AgentRefused, error);
 CLUSTER_FIELDS_OF(wire::AgentRedirect, leader);
 CLUSTER_FIELDS_OF(wire::TaskSecret, name, value);

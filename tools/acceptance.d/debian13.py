@@ -13,7 +13,7 @@ TEST_PACKAGES = ("libcatch2-dev", "zstd", "libarchive-tools", "buildah", "netava
                  "procps", "faketime", "tini", "rclone", "bind9-dnsutils", "redis-tools", "python3-grpcio")
 CTEST = "ctest --test-dir /src/build/dev --no-tests=error --output-on-failure -j $((2 * $(nproc)))"
 NO_SERVERS = """
-if find /etc/systemd/system /etc/rc?.d -type l | grep -E '/(S[0-9]+)?(haproxy|nftables|rsync)'; then exit 1; fi
+if find /etc/systemd/system /etc/rc?.d -type l | grep -E '/(S[0-9]+)?(haproxy|nftables)'; then exit 1; fi
 if grep -sx haproxy /proc/[0-9]*/comm; then exit 1; fi
 """
 

@@ -6,7 +6,7 @@
 # If tools/setup is killed, the drop-in stays, also over a reboot, and the next run finishes the job.
 # Unlike a policy-rc.d, this affects no other service and replaces no file of the administrator.
 
-servers=(haproxy prometheus docker-registry nftables rsync)  # Package and service have the same name.
+servers=(haproxy prometheus docker-registry nftables)  # Package and service have the same name.
 
 drop_in() { echo "${CLUSTER_SETUP_ROOT:-}/etc/systemd/system/$1.service.d/libcluster-setup.conf"; }
 is_server() { [[ " ${servers[*]} " == *" $1 "* ]]; }

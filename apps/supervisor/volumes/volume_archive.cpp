@@ -102,8 +102,3 @@ int unpack_archive(const std::string& fresh) {
   if (!make_harmless(fresh)) return copy_failed("check the files of the archive");
   return sync_files(fresh) ? 0 : copy_failed("write the files to the disk");
 }
-
-int replace_by_archive(const std::string& volume, const std::string& place) {
-  const std::string fresh = place + "/volume";
-  return unpack_archive(fresh) != 0 ? 1 : put_in_place(fresh, volume);
-}

@@ -11,8 +11,3 @@ int write_archive(const std::string& volume);
 
 // Creates the directory `fresh` from the archive on stdin, and syncs it.
 int unpack_archive(const std::string& fresh);
-
-// Replaces the contents of `volume` by the archive from stdin, all at once or not at all. What was
-// there stays beside it as another volume, which is named on stdout. `place` is an empty directory
-// on the same file system that nobody else may enter.
-int replace_by_archive(const std::string& volume, const std::string& place);

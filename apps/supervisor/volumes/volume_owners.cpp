@@ -15,6 +15,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
+#include <functional>
 #include <utility>
 
 #include "agentlib/container/ids.hpp"
@@ -48,6 +49,14 @@ std::uint32_t arriving_id(const std::vector<IdRange>& available, std::uint32_t i
   return is_subordinate ? id : available.front().outside;
 }
 
+// Calls `change`, which clears the capabilities of this regular file, and sets them again.
+bool keep_capabilities(const std::string& path, const std::function<bool()>& change) {
+  char value[sizeof(vfs_ns_cap_data)];
+  const ssize_t size = ::getxattr(path.c_str(), capabilities_attribute, value, sizeof value);
+  return change() && (size <= 0 || ::setxattr(path.c_str(), capabilities_attribute, value,
+                                              static_cast<std::size_t>(size), 0) == 0);
+}
+
 bool set_listed_owner(int root, const ListedFile& listed) {
   const uid_t user = arriving_id(subordinate_ids().users, listed.user);
   const gid_t group = arriving_id(subordinate_ids().groups, listed.group);
@@ -69,13 +78,6 @@ bool set_listed_owner(int root, const ListedFile& listed) {
 
 }  // namespace
 
-bool keep_capabilities(const std::string& path, const std::function<bool()>& change) {
-  char value[sizeof(vfs_ns_cap_data)];
-  const ssize_t size = ::getxattr(path.c_str(), capabilities_attribute, value, sizeof value);
-  return change() && (size <= 0 || ::setxattr(path.c_str(), capabilities_attribute, value,
-                                              static_cast<std::size_t>(size), 0) == 0);
-}
-
 void enter_portable_ids() {
   static bool has_entered = false;
   if (!has_subordinate_ids() || std::exchange(has_entered, true)) return;
@@ -83,18 +85,6 @@ void enter_portable_ids() {
       ::prctl(PR_SET_SECUREBITS, SECBIT_NO_SETUID_FIXUP) != 0 || !pass_on_file_capabilities()) {
     ::_exit(copy_failed("use the subordinate ids of the agent's user"));
   }
-}
-
-std::vector<std::string> rsync_owner_options() {
-  if (!has_subordinate_ids()) return {};
-  const auto others = [](const std::vector<IdRange>& available) {
-    const std::string own = ":" + std::to_string(available.front().outside);
-    return "0-" + std::to_string(root_image_ids.outside) + own + "," +
-           std::to_string(root_image_ids.outside + count_ids(available)) + "-" +
-           std::to_string(UINT32_MAX - 1) + own;
-  };
-  return {"--super", "--usermap=" + others(subordinate_ids().users),
-          "--groupmap=" + others(subordinate_ids().groups)};
 }
 
 bool add_tar_owner_options(const std::string& volume, std::vector<std::string>& options) {

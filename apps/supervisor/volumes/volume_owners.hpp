@@ -2,7 +2,6 @@
 // with the numbers that a root agent uses. All other ids arrive as those of the agent's user.
 #pragma once
 
-#include <functional>
 #include <string>
 #include <vector>
 
@@ -10,15 +9,9 @@
 // no task afterwards. Does nothing without subordinate ids; exits on failure.
 void enter_portable_ids();
 
-// Returns the options with which a receiving rsync sets owners.
-std::vector<std::string> rsync_owner_options();
-
 // Lets `tar --create` write `portable_own_id` for the agent's user. Returns false with errno.
 bool add_tar_owner_options(const std::string& volume, std::vector<std::string>& options);
 
 // Sets the owners that `tar -vv --quoting-style=c` has listed in the file `index`. tar itself fails
 // on an id that it cannot set. Returns false with errno.
 bool set_listed_owners(const std::string& directory, const std::string& index);
-
-// Calls `change`, which clears the capabilities of this regular file, and sets them again.
-bool keep_capabilities(const std::string& path, const std::function<bool()>& change);

@@ -64,21 +64,10 @@ inline constexpr const char* exec_read_sandbox = "sandbox";      // One path of 
 inline constexpr const char* exec_read_job_files = "job-files";  // DIRECTORY ARCHIVE TASK...
 // These enter no task either: VOLUME is the path of a persistent volume.
 inline constexpr const char* exec_read_volume = "read-volume";      // VOLUME
-inline constexpr const char* exec_write_volume = "write-volume";    // VOLUME PLACE (for mkdtemp)
 inline constexpr const char* exec_unpack_volume = "unpack-volume";  // NEW_DIRECTORY
 // Pauses the tasks with these run directories, prints a line, and resumes them at the end of its
 // input, or when no input has come for half a minute. It succeeds if they were paused throughout.
 inline constexpr const char* exec_pause_volume = "pause-volume";  // RUN...
-// The two ends of a copy by rsync, whose inputs and outputs are connected: VOLUME [stamps] [last].
-inline constexpr const char* exec_serve_volume = "serve-volume";
-inline constexpr const char* exec_fetch_volume = "fetch-volume";
-inline constexpr const char* stamps_word = "stamps";   // See file_stamps.hpp.
-inline constexpr const char* last_copy_word = "last";  // Nothing changes the files meanwhile.
-inline constexpr int exit_try_again = 75;              // The copy may succeed the next time.
-// Copies on this machine: FROM TO [FROM TO...]. The first way copies while tasks write. The second
-// stops those whose run directories are its variables, copies the rest, and names the copies.
-inline constexpr const char* exec_begin_copies = "begin-copies";
-inline constexpr const char* exec_finish_copies = "finish-copies";
 // Not for the supervisor's `exec`: connects to the input of the task's own command.
 inline constexpr const char* exec_input = "input";
 // The checks only enter the task's network. They succeed with exit code 0, and otherwise print why.

@@ -5,7 +5,6 @@
 #include <sys/types.h>
 
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -26,9 +25,8 @@ struct TaskEntry {
   std::string container{};  // One of the task's containers. Empty: its own command.
   // A health check or a copy for a later stage, which operators' commands need not wait for.
   bool is_check = false;
-  bool has_share = false;              // It counts for the owner of the task (slot_shares.hpp).
-  std::shared_ptr<const void> hold{};  // Kept until the command's supervisor has ended.
-  int input_file = -1;                 // The command reads this descriptor instead of a pipe.
+  bool has_share = false;  // It counts for the owner of the task (slot_shares.hpp).
+  int input_file = -1;     // The command reads this descriptor instead of a pipe.
 };
 
 // The agent's ends of the command's link, input and output. -1: closed, or not there yet.

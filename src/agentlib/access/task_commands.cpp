@@ -147,27 +147,25 @@ void TaskCommands::begin(const TaskEntry& entry, const Answer& answer) {
                         Clock::now());
   if (!entry.is_check) of_operators_.emplace(entry.session, owner);
   if (is_copy) copies_.insert(entry.session);
-  if (entry.hold) holds_.emplace(entry.session, entry.hold);
   answer(wire::AdminBody(wire::Done{}));
 }
 
 void TaskCommands::remove(std::uint64_t session) {
   const auto found = sessions_.find(session);
   if (found == sessions_.end()) return;
-  auto hold = holds_.extract(session);
-  leave(found->second, hold ? std::move(hold.mapped()) : nullptr);
+  leave(found->second);
   sessions_.erase(found);
   of_operators_.erase(session);
   copies_.erase(session);
 }
 
-void TaskCommands::leave(const ExecSession& session, std::shared_ptr<const void> hold) {
-  if (session.supervisor() > 0) leaving_.push_back({session.supervisor(), std::move(hold)});
+void TaskCommands::leave(const ExecSession& session) {
+  if (session.supervisor() > 0) leaving_.push_back(session.supervisor());
 }
 
 void TaskCommands::reap() {
-  std::erase_if(leaving_, [](const Leaving& one) {
-    return ::waitpid(one.supervisor, nullptr, WNOHANG) != 0;
+  std::erase_if(leaving_, [](const pid_t supervisor) {
+    return ::waitpid(supervisor, nullptr, WNOHANG) != 0;
   });
 }
 
@@ -189,8 +187,8 @@ void TaskCommands::work() {
   }
   sessions_.clear();
   // They end at once, or half a second after the end of their link.
-  for (const Leaving& one : leaving_) {
-    while (::waitpid(one.supervisor, nullptr, 0) < 0 && errno == EINTR) {
+  for (const pid_t supervisor : leaving_) {
+    while (::waitpid(supervisor, nullptr, 0) < 0 && errno == EINTR) {
     }
   }
 }

@@ -60,7 +60,7 @@ class TaskCommands {
   void with(std::uint64_t session, const Answer& answer, F f);
   void wait_for_files();
   void remove(std::uint64_t session);
-  void leave(const ExecSession& session, std::shared_ptr<const void> hold = {});
+  void leave(const ExecSession& session);
   void reap();
 
   runtime::Host& host_;
@@ -74,13 +74,8 @@ class TaskCommands {
   std::map<std::uint64_t, ExecSession> sessions_;
   std::map<std::uint64_t, std::string> of_operators_;  // Has their commands, with the owners.
   std::set<std::uint64_t> copies_;                     // Has those that send files to later stages.
-  std::map<std::uint64_t, std::shared_ptr<const void>> holds_;  // `TaskEntry::hold`
   // Supervisors of removed sessions that have not ended yet.
-  struct Leaving {
-    pid_t supervisor;
-    std::shared_ptr<const void> hold;
-  };
-  std::vector<Leaving> leaving_;
+  std::vector<pid_t> leaving_;
   int wake_ = -1;
   std::thread thread_;
 };

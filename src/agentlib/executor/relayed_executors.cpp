@@ -8,13 +8,17 @@
 #include "base/files/whole_file.hpp"
 
 namespace cluster::agentlib {
+namespace {
 
+// True if the task, with its variables filled in, is an executor that is told its relay's address.
 bool has_executor_relay(const TaskSpec& spec) {
   return spec.settings.is_executor &&
          std::ranges::any_of(spec.command.environment, [](const auto& variable) {
            return variable.second.find(relay_address()) != std::string::npos;
          });
 }
+
+}  // namespace
 
 std::string relay_name(const TaskKey& executor) {
   return sha256_hex(executor.framework.value() + "/" + executor.task.value());

@@ -8,9 +8,6 @@
 
 namespace cluster::agentlib {
 
-// True if the task, with its variables filled in, is an executor that is told its relay's address.
-bool has_executor_relay(const TaskSpec&);
-
 // The abstract names of the relay's sockets begin with this.
 std::string relay_name(const TaskKey& executor);
 

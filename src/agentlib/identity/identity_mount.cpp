@@ -33,9 +33,7 @@ Result<void> add_identity_variable(const std::string& agent_directory, const Tas
   if (!task.settings.identity) return {};
   const std::string path = identities_directory(agent_directory) + "/" + task.id.value();
   if (::access((path + "/" + identity_token_file).c_str(), F_OK) != 0)
-    return Error{Errc::not_found,
-                 "the agent has no token for its identity: the disk is full, or the leading master "
-                 "needs an upgrade"};
+    return Error{Errc::not_found, "the agent has no token for its identity; its disk may be full"};
   set_identity_variable(order, path);
   return {};
 }

@@ -68,7 +68,6 @@ class RefusedVolumeRequests final : public VolumeRequests {
 
   bool serve(runtime::SessionId, const wire::AdminBody& body,
              const TaskCommands::Answer& answer) override {
-    // A client would take a refused probe for the response of an earlier version.
     if (const auto* control = body.get_if<wire::ControlExec>();
         control != nullptr && control->probe) {
       answer(control->session == wire::probe_of_moves
@@ -82,10 +81,6 @@ class RefusedVolumeRequests final : public VolumeRequests {
                                 : body.is<wire::StartVolumeOperation, wire::StepVolumeOperation>();
     if (is_refused) answer(error_);
     return is_refused;
-  }
-
-  void prepare(const wire::StartExec&, std::function<void(Result<TaskEntry>)> on_ready) override {
-    on_ready(error_);
   }
 
   void on_close(runtime::SessionId) override {}

@@ -20,12 +20,6 @@ namespace cluster::agentlib {
 class ExternalStorage;
 class TaskMonitor;
 
-inline bool is_volume_copy(wire::ExecKind kind) {
-  using Kind = wire::ExecKind;
-  return kind == Kind::read_volume || kind == Kind::write_volume || kind == Kind::serve_volume ||
-         kind == Kind::copy_volume || kind == Kind::create_volume;
-}
-
 struct VolumeCopyOptions {
   std::string directory;  // The agent's.
   std::shared_ptr<VolumeHolds> holds;
@@ -41,8 +35,6 @@ class VolumeRequests {
 
   // Serves volume operations and the steps of moves. Returns false for other requests.
   virtual bool serve(runtime::SessionId, const wire::AdminBody&, const TaskCommands::Answer&) = 0;
-  // See `VolumeCopies::prepare`.
-  virtual void prepare(const wire::StartExec&, std::function<void(Result<TaskEntry>)> on_ready) = 0;
   virtual void on_close(runtime::SessionId) = 0;
   // Says whether further operations must fit their owner's share (slot_shares.hpp).
   virtual void set_shared(bool) {}
@@ -54,7 +46,7 @@ class VolumesModule {
 
   virtual std::shared_ptr<ExternalStorage> open_external(const AgentOptions&, Logger) const = 0;
   // Arguments that are references must outlive the result.
-  virtual std::unique_ptr<VolumeRequests> open_requests(runtime::Host&, TaskCommands&, TaskMonitor&,
+  virtual std::unique_ptr<VolumeRequests> open_requests(runtime::Host&, TaskMonitor&,
                                                         VolumeCopyOptions) const = 0;
   // See `list_held_backups`.
   using Backups = std::map<std::string, HeldBackups>;

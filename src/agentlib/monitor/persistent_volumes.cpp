@@ -71,7 +71,6 @@ Result<void> remove_volume(const std::string& directory, const std::string& name
   if (!rules::is_scoped_id(name)) {
     return Error{Errc::invalid_argument, rules::problem_of_scoped_id("the volume's name", name)};
   }
-  ::unlink(name_of_trust_mark(directory + "/" + name).c_str());
   // From now on, a new task with this name gets a new volume.
   const std::string doomed = directory + "/removed,";  // No volume can have this name.
   remove_tree(doomed);                                 // Left by an earlier attempt.

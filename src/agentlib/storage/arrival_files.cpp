@@ -91,7 +91,6 @@ Result<void> take_incoming(const std::string& directory, const std::string& volu
 
 Result<void> remove_incoming(const std::string& directory, const std::string& volume) {
   const std::string copy = name_of_incoming(directory + "/" + volume);
-  ::unlink(name_of_trust_mark(copy).c_str());
   if (::access(copy.c_str(), F_OK) != 0 || remove_tree(copy)) return {};
   return Error{Errc::storage, "some files are left in " + copy};
 }

@@ -115,7 +115,7 @@ Result<void> VolumeInventory::change(const wire::ChangeVolume& request) {
 // used.
 VolumeReport VolumeInventory::scan() const {
   VolumeReport report;
-  // Without these flags, the masters keep their records of the backups on this agent.
+  // Without `stores_backups`, the masters keep their records of the backups on this agent.
   if (modules_.volumes) {
     report.stores_backups = report.lists_backups = report.stages_restores = true;
     report.free_bytes = usable_space(directory_);

@@ -16,11 +16,10 @@ namespace {
 
 class CopyRequests final : public VolumeRequests {
  public:
-  CopyRequests(runtime::Host& host, TaskCommands& commands, TaskMonitor& monitor,
-               VolumeCopyOptions options)
+  CopyRequests(runtime::Host& host, TaskMonitor& monitor, VolumeCopyOptions options)
       : verifier_(start_backup_verifier(options.directory + "/volumes",
                                         host.logger().with_part("volumes"))),
-        copies_(host, commands, monitor, std::move(options)) {}
+        copies_(host, monitor, std::move(options)) {}
 
   bool serve(runtime::SessionId session, const wire::AdminBody& body,
              const TaskCommands::Answer& answer) override {
@@ -31,10 +30,6 @@ class CopyRequests final : public VolumeRequests {
       answer(now ? Result<wire::AdminBody>(*std::move(now)) : std::move(now).error());
     });
     return true;
-  }
-
-  void prepare(const wire::StartExec& start, VolumeCopies::OnReady on_ready) override {
-    copies_.prepare(start, std::move(on_ready));
   }
 
   void on_close(runtime::SessionId session) override { copies_.operations().on_close(session); }
@@ -53,10 +48,9 @@ class AgentVolumes final : public VolumesModule {
                                              std::move(logger));
   }
 
-  std::unique_ptr<VolumeRequests> open_requests(runtime::Host& host, TaskCommands& commands,
-                                                TaskMonitor& monitor,
+  std::unique_ptr<VolumeRequests> open_requests(runtime::Host& host, TaskMonitor& monitor,
                                                 VolumeCopyOptions options) const override {
-    return std::make_unique<CopyRequests>(host, commands, monitor, std::move(options));
+    return std::make_unique<CopyRequests>(host, monitor, std::move(options));
   }
 
   Backups list_backups(const std::string& directory, const Backups& before) const override {

@@ -1,6 +1,4 @@
-// Copies of an agent's persistent volumes: the disk on which moves arrive, and the requests of
-// older agents and clients. A command of the supervisor serves each of those (exec_link.hpp), while
-// tasks are kept away as far as it needs that.
+// Copies of an agent's persistent volumes: the disk on which moves arrive, and volume operations.
 //
 // Node thread only.
 #pragma once
@@ -8,7 +6,6 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "agentlib/modules/volumes_module.hpp"
 #include "agentlib/monitor/task_monitor.hpp"
@@ -21,14 +18,9 @@ class VolumeOperations;
 
 class VolumeCopies final : private ArrivalDisk {
  public:
-  // The first three must outlive this object.
-  VolumeCopies(runtime::Host&, TaskCommands&, TaskMonitor&, VolumeCopyOptions);
+  // The first two must outlive this object.
+  VolumeCopies(runtime::Host&, TaskMonitor&, VolumeCopyOptions);
   ~VolumeCopies() override;
-
-  // Calls `on_ready` once, perhaps inside this call, with the command for a request of a kind that
-  // `is_volume_copy`. It holds the volumes that tasks must not use meanwhile.
-  using OnReady = std::function<void(Result<TaskEntry>)>;
-  void prepare(const wire::StartExec&, OnReady on_ready);
 
   // See `VolumeArrivals`.
   void serve(const wire::ChangeVolume& request, VolumeArrivals::Answer answer) {
@@ -40,11 +32,6 @@ class VolumeCopies final : private ArrivalDisk {
  private:
   std::string path_of(const std::string& volume) const;
   bool exists(const std::string& volume) const;
-  void prepare_local_copies(const wire::StartExec&, OnReady);
-  // Frees the volumes one after another, and adds their holds to the entry.
-  void free_all(std::vector<std::string> volumes, bool ends_tasks, TaskEntry, OnReady);
-  // Returns a function that runs `work` aside before it passes a command on to `on_ready`.
-  OnReady after(std::function<Result<void>()> work, OnReady on_ready);
   // Runs `work` on the thread for long work, and then `done` on this one.
   void run_aside(std::function<Result<void>()> work, Done done);
 

@@ -9,7 +9,6 @@
 #include "base/check.hpp"
 #include "base/files/volume_names.hpp"
 #include "base/files/worker.hpp"
-#include "base/random.hpp"
 
 namespace cluster::agentlib {
 namespace {
@@ -18,8 +17,6 @@ constexpr Duration fetch_heartbeat_interval = std::chrono::seconds(10);
 // Each connected pull costs its source a thread and the hashes of a volume.
 constexpr Duration fetch_idle_max = std::chrono::minutes(15);
 constexpr std::size_t connected_fetches_max = 32;
-
-Error cancelled_fetch() { return {Errc::cancelled, "it was cancelled"}; }
 
 }  // namespace
 
@@ -30,24 +27,20 @@ struct VolumeFetches::Fetch {
   bool is_cancelled = false;
   ArrivalDisk::Done done;  // Is set during a pass.
   Time ended_at{};
-  std::unique_ptr<ExecBridge> rsync;
   std::optional<SyncPull> pull;
   std::jthread thread;  // The last member, because it uses the pull.
 };
 
-VolumeFetches::VolumeFetches(runtime::Host& host, TaskCommands& commands, VolumeHolds& holds,
-                             AskAgent ask, std::string directory)
+VolumeFetches::VolumeFetches(runtime::Host& host, VolumeHolds& holds, AskAgent ask,
+                             std::string directory)
     : host_(host),
-      commands_(commands),
       holds_(holds),
       ask_(std::move(ask)),
       directory_(std::move(directory)),
       alarm_(host.make_alarm([this] { keep_alive(); })) {}
 
 VolumeFetches::~VolumeFetches() {
-  for (const auto& [volume, fetch] : fetches_) {
-    if (fetch->pull) fetch->pull->cancel();
-  }
+  for (const auto& [volume, fetch] : fetches_) fetch->pull->cancel();
   fetches_.clear();
 }
 
@@ -65,59 +58,26 @@ void VolumeFetches::pass(const std::string& volume, const admin::AgentTarget& fr
   CLUSTER_CHECK(!fetch->done, "a volume has one pass at a time", volume);
   fetch->done = std::move(done);
   fetch->is_last = is_last;
-  const auto report = [&host = host_, take = lifeline_.guard([this,
-                                                              volume](const Result<bool>& pulled) {
-    on_pulled(volume, pulled);
-  })](const Result<bool>& result) { host.post([next = take, result]() mutable { next(result); }); };
-  if (!fetch->hold) {  // The command of an earlier copy is still ending.
+  const auto end =
+      lifeline_.guard([this, volume](const Result<void>& result) { end_pass(volume, result); });
+  const auto report = [&host = host_, end](const Result<void>& result) {
+    host.post([next = end, result]() mutable { next(result); });
+  };
+  if (!fetch->hold) {  // An earlier copy is still ending.
     return report(
         Error{Errc::already_exists, "another copy of the volume " + volume + " is under way"});
   }
   fetch->thread = start_worker([&pull = *fetch->pull, is_last, report] {
-    const Result<bool> connected = pull.connect();
-    const Result<void> passed = connected && *connected ? pull.pass(is_last) : Result<void>();
-    report(passed ? connected : passed.error());
+    const Result<void> connected = pull.connect();
+    report(connected ? pull.pass(is_last) : connected);
   });
-}
-
-void VolumeFetches::on_pulled(const std::string& volume, const Result<bool>& pulled) {
-  Fetch& fetch = *fetches_.at(volume);
-  fetch.thread = {};
-  if (fetch.is_cancelled) return end_pass(volume, cancelled_fetch());
-  if (!pulled) return end_pass(volume, pulled.error());
-  *pulled ? end_pass(volume, {}) : run_rsync(volume, fetch);
-}
-
-void VolumeFetches::run_rsync(const std::string& volume, Fetch& fetch) {
-  host_.logger().with_part("volumes").info(
-      "copying with rsync, because the source is an older agent", "volume", volume);
-  fetch.pull.reset();
-  TaskEntry own{.session = system_random(),
-                .way = exec_fetch_volume,
-                .arguments = {name_of_incoming(directory_ + "/" + volume)},
-                .is_check = true,
-                .hold = std::move(fetch.hold)};
-  wire::StartExec other{.session = system_random(),
-                        .kind = wire::ExecKind::serve_volume,
-                        .arguments = {volume},
-                        .wants_stamps = true};
-  if (fetch.is_last) {
-    own.arguments.emplace_back(last_copy_word);
-    other.arguments.emplace_back("alone");
-  }
-  fetch.rsync = std::make_unique<ExecBridge>(
-      host_, commands_, ask_, std::move(own), fetch.from, std::move(other),
-      [this, volume](Result<void> result) { end_pass(volume, std::move(result)); });
 }
 
 void VolumeFetches::cancel(const std::string& volume) {
   const auto found = fetches_.find(volume);
   if (found == fetches_.end()) return;
   Fetch& fetch = *found->second;
-  if (!fetch.done || std::exchange(fetch.is_cancelled, true)) return;
-  if (fetch.pull) return fetch.pull->cancel();
-  fetch.rsync.reset();
-  host_.post(lifeline_.guard([this, volume] { end_pass(volume, cancelled_fetch()); }));
+  if (fetch.done && !std::exchange(fetch.is_cancelled, true)) fetch.pull->cancel();
 }
 
 void VolumeFetches::close(const std::string& volume) {
@@ -127,10 +87,11 @@ void VolumeFetches::close(const std::string& volume) {
 
 void VolumeFetches::end_pass(const std::string& volume, Result<void> result) {
   Fetch& fetch = *fetches_.at(volume);
+  fetch.thread = {};
+  if (fetch.is_cancelled) result = Error{Errc::cancelled, "it was cancelled"};
   const ArrivalDisk::Done done = std::exchange(fetch.done, {});
   fetch.ended_at = host_.now();
-  if (!result || fetch.is_last || !fetch.pull || fetches_.size() > connected_fetches_max)
-    close(volume);
+  if (!result || fetch.is_last || fetches_.size() > connected_fetches_max) close(volume);
   done(std::move(result));
 }
 
@@ -139,7 +100,6 @@ void VolumeFetches::keep_alive() {
     return !one.second->done && host_.now() > one.second->ended_at + fetch_idle_max;
   });
   for (const auto& [volume, fetch] : fetches_) {
-    if (!fetch->pull) continue;
     const auto lose = lifeline_.guard([this, name = volume] { close(name); });
     fetch->pull->keep_alive([&host = host_, lose](const Result<wire::AdminBody>& response) {
       if (!response) host.post(lose);

@@ -1,6 +1,5 @@
-// Fills the copies of volumes that move to this agent: by a `SyncPull`, or by rsync if the source
-// is too old for that. A pull stays connected between passes, so that the last one reads only
-// changed files. Node thread only.
+// Fills the copies of volumes that move to this agent. A `SyncPull` stays connected between passes,
+// so that the last one reads only changed files. Node thread only.
 #pragma once
 
 #include <map>
@@ -9,14 +8,15 @@
 
 #include "agentlib/preparation/volume_holds.hpp"
 #include "agentlib/volumes/arrivals.hpp"
-#include "agentlib/volumes/exec_bridge.hpp"
+#include "api/outputs/stage_copies.hpp"
+#include "runtime/host.hpp"
 
 namespace cluster::agentlib {
 
 class VolumeFetches {
  public:
   // What is passed by reference must outlive this object. `directory` has the volumes.
-  VolumeFetches(runtime::Host&, TaskCommands&, VolumeHolds&, AskAgent, std::string directory);
+  VolumeFetches(runtime::Host&, VolumeHolds&, AskAgent, std::string directory);
   VolumeFetches(const VolumeFetches&) = delete;
   ~VolumeFetches();  // Cancels all passes, and waits for their threads.
 
@@ -30,13 +30,10 @@ class VolumeFetches {
  private:
   struct Fetch;
 
-  void on_pulled(const std::string& volume, const Result<bool>&);
-  void run_rsync(const std::string& volume, Fetch&);
   void end_pass(const std::string& volume, Result<void>);
   void keep_alive();
 
   runtime::Host& host_;
-  TaskCommands& commands_;
   VolumeHolds& holds_;
   const AskAgent ask_;
   const std::string directory_;

@@ -18,8 +18,6 @@ struct VolumeBackupPart {
   StoredVolumeBackup backup{};  // For `back_up`, its `file` is the directory.
   AgentTarget holder{};
   std::map<std::string, std::string> s3_variables{};
-  // For `prune`: the holder keeps these numbers, and those above that of `backup`.
-  std::vector<std::uint64_t> kept{};
   // For `stage` and `activate`: the files become this new volume, and `volume` and `identity.id`
   // only name the backup. Empty: they replace `volume`, which gets `identity`.
   std::string target{};
@@ -30,26 +28,15 @@ struct VolumeBackupPart {
 };
 
 struct VolumeBackupTask {
-  // `prune` replaces `remove` for holders without `VolumeReport::lists_backups`.
-  //
-  // `stage`, `activate` and `discard` need `VolumeReport::stages_restores`, and may be repeated.
+  // `stage`, `activate` and `discard` may be repeated.
   // `stage` brings and verifies the files, and changes no volume. `activate` takes the same parts,
   // stops their tasks, and switches all volumes together. `discard` needs no parts. `restore`
-  // stages and activates at once, for earlier agents.
+  // stages and activates at once, for stored restores that have no `step`.
   //
   // `list` returns the scheduled archives of a volume in the directory of the first part. Further
   // parts are its known archives, which are returned unchanged if they are there. If a restore
   // misses an archive, its error has the value `missing`.
-  enum class Kind : std::uint8_t {
-    back_up,
-    restore,
-    remove,
-    prune,
-    stage,
-    activate,
-    discard,
-    list
-  };
+  enum class Kind : std::uint8_t { back_up, restore, remove, stage, activate, discard, list };
   Kind kind = Kind::back_up;
   AgentTarget agent{};                    // It has the volumes, or gets them.
   std::vector<VolumeBackupPart> parts{};  // For `back_up`, all have the same destination.

@@ -323,11 +323,6 @@ void add_ingress_route(ServiceSettings& settings, ExposeSettings route) {
   }
 }
 
-bool is_basic_route(const ExposeSettings& route) {
-  return route.protocol == IngressProtocol::http && route.groups.empty() &&
-         route.allow_addresses.empty() && route.share_with.empty();
-}
-
 std::vector<std::string> ingress_groups(const std::vector<std::string>& groups) {
   return groups.empty() ? std::vector<std::string>{"default"} : groups;
 }

@@ -61,8 +61,6 @@ std::vector<ExposeSettings> ingress_routes(const ServiceSettings&);
 // Returns the routes of the version that serves, or of the first one while it is deployed.
 std::vector<ExposeSettings> ingress_routes(const ServiceRecord&);
 void add_ingress_route(ServiceSettings&, ExposeSettings);
-// True if the route has only settings that masters and ingresses know before state format 10.
-bool is_basic_route(const ExposeSettings&);
 // Returns these ingress groups, or "default" if there is none.
 std::vector<std::string> ingress_groups(const std::vector<std::string>&);
 bool have_common_group(const std::vector<std::string>&, const std::vector<std::string>&);

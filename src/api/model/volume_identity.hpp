@@ -83,15 +83,15 @@ struct HeldBackups {
 struct VolumeReport {
   std::map<std::string, VolumeCopy> copies{};  // By name.
   std::uint64_t last_move = 0;                 // The highest number of a move to this agent.
-  bool stores_backups = false;                 // It knows the operations of scheduled backups.
+  bool stores_backups = false;                 // It has the volumes module, and fills `backups`.
   std::vector<std::string> others{};  // The first few snapshots and replaced copies, by name.
-  bool lists_backups = false;         // It fills `backups`, and knows `remove_backup`.
+  // Only for 1.1.0: it equals `stores_backups`. Delete it and `stages_restores`.
+  bool lists_backups = false;
   std::map<std::string, HeldBackups> backups{};  // By `key_of_backups`.
   // Backups and restores may take this much more space. Changes below a sixteenth are reported only
   // with other changes. None: it is not known.
   std::optional<std::uint64_t> free_bytes{};
-  bool stages_restores =
-      false;  // It verifies backups, and knows `stage`, `activate` and `discard`.
+  bool stages_restores = false;         // See `lists_backups`.
   std::vector<std::uint64_t> staged{};  // The restores whose files are complete and verified.
   // The volumes of which it has an unfinished copy, with the numbers of their moves.
   std::map<std::string, std::uint64_t> incoming{};

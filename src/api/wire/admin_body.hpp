@@ -90,8 +90,10 @@ struct AdminMessage {
   std::optional<Endpoint> at = std::nullopt;
   std::string token{};  // See `Caller::token`.
   std::optional<ChangeGuard> guard = std::nullopt;
-  AgentId at_agent{};           // If set, `at` is its endpoint, and the node may use the relay.
-  bool knows_projects = false;  // The sender can decode qualified ids (without_projects.hpp).
+  AgentId at_agent{};  // If set, `at` is its endpoint, and the node may use the relay.
+  // Only for 1.1.0: its servers hide other projects from a client that does not set this. Delete
+  // it.
+  bool knows_projects = false;
   // The receiver is the home of the sender's agent, and should respond in place of the leader.
   bool is_for_home = false;
   CLUSTER_FIELDS(id, body, at, token, guard, at_agent | may_be_empty, knows_projects, is_for_home)

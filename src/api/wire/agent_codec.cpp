@@ -70,7 +70,7 @@ void write_message(agent::AgentMessage::Builder out, const RegisterAgentRequest&
   out.setClock(message.clock.time_since_epoch().count());
   body.setAcceptsHome(message.accepts_home);
   body.setIsMoving(message.is_moving);
-  body.setRemovesVolumes(message.removes_volumes);
+  body.setRemovesVolumes(true);  // Only for 1.1.0: delete this line.
   write_items([&](unsigned n) { return body.initReserved(n); }, message.reserved);
 }
 void write_message(agent::AgentMessage::Builder out, const AgentRegistered& message) {
@@ -78,12 +78,13 @@ void write_message(agent::AgentMessage::Builder out, const AgentRegistered& mess
   body.setCluster(message.cluster.value());
   body.setTerm(message.term);
   body.setPingInterval(to_wire(message.ping_interval));
-  body.setHearsCondition(message.hears_condition);
-  body.setHearsExecutors(message.hears_executors);
-  body.setHearsAccess(message.hears_access);
-  body.setHearsLoad(message.hears_load);
-  body.setHearsLease(message.hears_lease);
-  body.setHearsJobFiles(message.hears_job_files);
+  body.setHearsLease(!message.is_master_too_old);
+  // Only for 1.1.0: its agents send these messages only if the bits are set. Delete the five lines.
+  body.setHearsCondition(true);
+  body.setHearsExecutors(true);
+  body.setHearsAccess(true);
+  body.setHearsLoad(true);
+  body.setHearsJobFiles(true);
 }
 void write_message(agent::AgentMessage::Builder out, const AgentRefused& message) {
   write(out.initRefused(), message.error);
@@ -165,7 +166,7 @@ void write_message(agent::AgentMessage::Builder out, const AccessVerdict& messag
   auto body = out.initAccessVerdict();
   body.setId(message.id);
   body.setIsEnforced(message.is_enforced);
-  body.setIsVerified(message.is_verified);
+  body.setIsVerified(true);  // Only for 1.1.0: delete this line.
   body.setRefusal(to_text(message.refusal));
   if (const std::string& team = message.image_allowance.team; !team.empty())
     body.setImageTeam(to_text(team));
@@ -225,7 +226,6 @@ RegisterAgentRequest read_register(Decoding& decoding, agent::RegisterAgentReque
                                .problems = read(decoding, in.getProblems()),
                                .features = read(decoding, in.getFeatures()),
                                .attributes = read(decoding, in.getAttributes()),
-                               .removes_volumes = in.getRemovesVolumes(),
                                .reserved = read_items<Reservation>(decoding, in.getReserved())};
   request.volumes = from_text(in.getVolumes());
   request.boot = from_text(in.getBoot());
@@ -251,12 +251,7 @@ AgentRegistered read_registered(Decoding& decoding, agent::AgentRegistered::Read
   return {.cluster = ClusterUid(in.getCluster()),
           .term = in.getTerm(),
           .ping_interval = read_duration(decoding, in.getPingInterval(), "ping interval"),
-          .hears_condition = in.getHearsCondition(),
-          .hears_executors = in.getHearsExecutors(),
-          .hears_access = in.getHearsAccess(),
-          .hears_load = in.getHearsLoad(),
-          .hears_lease = in.getHearsLease(),
-          .hears_job_files = in.getHearsJobFiles()};
+          .is_master_too_old = !in.getHearsLease()};
 }
 
 AgentRedirect read_redirect(Decoding& decoding, agent::AgentRedirect::Reader in) {
@@ -353,8 +348,7 @@ AgentMessage read_agent_message(agent::AgentMessage::Reader in, Decoding& decodi
     case Wire::ACCESS_VERDICT: {
       AccessVerdict verdict{.id = in.getAccessVerdict().getId(),
                             .is_enforced = in.getAccessVerdict().getIsEnforced(),
-                            .refusal = from_text(in.getAccessVerdict().getRefusal()),
-                            .is_verified = in.getAccessVerdict().getIsVerified()};
+                            .refusal = from_text(in.getAccessVerdict().getRefusal())};
       verdict.image_allowance.team = from_text(in.getAccessVerdict().getImageTeam());
       verdict.image_allowance.bytes = in.getAccessVerdict().getImageBytes();
       for (const std::uint64_t id : in.getAccessVerdict().getRemovedMembers()) {

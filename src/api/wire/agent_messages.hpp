@@ -63,10 +63,9 @@ struct RegisterAgentRequest {
   std::string isolation;
   std::vector<AgentTask> tasks;  // Every task in its checkpoint.
   std::vector<AgentProblem> problems{};
-  // Supported features, and missing ones with the reason. Empty for agents that know no settings.
+  // Supported features, and missing ones with the reason.
   std::vector<AgentFeature> features{};
   std::map<std::string, std::string> attributes{};  // "rack" -> "a7"
-  bool removes_volumes = false;                     // It knows RemoveAgentVolume.
   // The parts of `total` that the agent itself reserves, each for one role (static reservations).
   std::vector<Reservation> reserved{};
   std::string volumes{};  // A `VolumeReport` as JSON. Empty: the agent sends none.
@@ -77,8 +76,8 @@ struct RegisterAgentRequest {
   std::string version{};  // That of its program. Empty: unknown.
   std::optional<CertificateExpiry> certificate{};
   AgentNetwork network{};
-  Duration fence_after{};  // Set only if all tasks that write to volumes obey its lease.
-  WallTime clock{};  // The agent's wall clock when it sent this. None: this version does not say.
+  Duration fence_after{};     // Set only if all tasks that write to volumes obey its lease.
+  WallTime clock{};           // The agent's wall clock when it sent this.
   bool accepts_home = false;  // False only before release 1.1.0. Leaders refuse such an agent.
   // This connection was open during the agent's previous session, which this one continues.
   bool is_moving = false;
@@ -88,15 +87,8 @@ struct RegisterAgentRequest {
 struct AgentRegistered {
   ClusterUid cluster;
   std::uint64_t term = 0;
-  Duration ping_interval{};  // If the master is silent for several intervals, it is gone.
-  // False for masters that do not know AgentCondition and would close the session if they received
-  // it.
-  bool hears_condition = false;
-  bool hears_executors = false;  // The same for AgentExecutorMessage.
-  bool hears_access = false;     // The same for AccessQuery.
-  bool hears_load = false;       // The same for LoadReport.
-  bool hears_lease = false;      // The same for LeaseRenewal.
-  bool hears_job_files = false;  // The same for JobFilesQuery.
+  Duration ping_interval{};        // If the master is silent for several intervals, it is gone.
+  bool is_master_too_old = false;  // The master is older than 1.1.0, so the agent leaves it.
   friend bool operator==(const AgentRegistered&, const AgentRegistered&) = default;
 };
 
@@ -132,7 +124,7 @@ struct KillAgentTask {
   FrameworkId framework;
   TaskId task;
   // Set: the task has to make room for others, and ends as `failed` with the reason "evicted" and
-  // this message. Only agents that know the setting `priority` understand it.
+  // this message.
   std::string evicted{};
   friend bool operator==(const KillAgentTask&, const KillAgentTask&) = default;
 };
@@ -159,8 +151,7 @@ struct AgentCondition {
   friend bool operator==(const AgentCondition&, const AgentCondition&) = default;
 };
 
-// Carries bytes between a framework and its executor on this agent, in both directions. Only agents
-// that support the need "is_executor" know it.
+// Carries bytes between a framework and its executor on this agent, in both directions.
 struct AgentExecutorMessage {
   FrameworkId framework;
   TaskId executor;
@@ -200,9 +191,7 @@ struct AccessVerdict {
   std::string refusal;       // Names the missing right; empty: it is allowed.
   std::vector<NodeId> removed_members{};  // Only without an id: former masters, sorted.
   std::vector<Endpoint> masters{};        // Only without an id: the current ones.
-  bool is_verified =
-      false;  // The leader has examined the token. Earlier ones do that only with grants.
-  ImageAllowance image_allowance{};  // Only on request.
+  ImageAllowance image_allowance{};       // Only on request.
   friend bool operator==(const AccessVerdict&, const AccessVerdict&) = default;
 };
 
@@ -219,13 +208,13 @@ struct VolumeRemoval {
 };
 
 // The agent opens a session on this master's relay lane and shows the ticket there
-// (api/admin/relay/messages.hpp). Only agents that report `feature_relay` know it.
+// (api/admin/relay/messages.hpp).
 struct OpenRelay {
   std::uint64_t ticket = 0;
   friend bool operator==(const OpenRelay&, const OpenRelay&) = default;
 };
+// Only for 1.1.0: its masters relay only to agents with these features. Delete both.
 inline constexpr const char* feature_relay = "relay";
-// The agent demands a token from relayed clients that have no certificate.
 inline constexpr const char* feature_anonymous = "anonymous_clients";
 
 // An agent with fencing sends this. The leader returns it once a quorum has confirmed that it still

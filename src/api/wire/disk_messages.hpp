@@ -14,7 +14,7 @@
 
 namespace cluster::wire {
 
-// Only agents that report this feature know these messages.
+// Only for 1.1.0: its masters send DiskWatchList only to agents with this feature. Delete it.
 inline constexpr const char* feature_disk_reports = "disk_reports";
 
 struct DiskOwner {

@@ -38,30 +38,17 @@ enum class ExecKind : std::uint8_t {
   // for it. Unlike other kinds, it outlives a lost connection for a minute: after StartExec with
   // the same session, the client continues.
   input = 5,
-  // Kinds 6, 7, 9 and 10 serve peers that do not know volume_messages.hpp.
+  // The numbers 6 to 10 are retired.
   //
-  // Sends a persistent volume as an archive: tar, compressed with zstd. `arguments` are the
-  // volume's name, and "force" if the tasks that use it are ended first. No task uses it meanwhile.
-  read_volume = 6,
-  write_volume = 7,  // Replaces the volume's contents by such an archive, which it receives.
-  // Answers an rsync client that reads a volume, which moves to an older agent. `arguments` are the
-  // volume's name, and "alone" if no task may use it meanwhile.
-  serve_volume = 8,
-  // Copies volumes on one agent as they are at one moment: MODE FROM TO [FROM TO...]. "begin" only
-  // prepares that. With "new", tasks that use FROM stand still for the last difference. "replace"
-  // also allows a TO that exists, and "force" ends the tasks that use it.
-  copy_volume = 9,
-  create_volume = 10,  // As `write_volume`, for a volume that does not exist yet.
   // Opens a TCP connection as the task would: PORT ADDRESS. Writes why it failed, or nothing. Only
   // for agents that list the feature "network.cluster".
   connect = 11,
-  // These are like kinds 0 and 1, but `arguments` begin with a directory and a user. An earlier
-  // agent refuses them, whereas it would ignore new fields.
+  // These are like kinds 0 and 1, but `arguments` begin with a directory and a user.
   command_as = 12,
   terminal_as = 13,
   archive = 14,  // Sends or receives a tar archive: read|stat|extract PATH.
   signal = 15,   // Sends the signal with the number `arguments[0]` to the task's own command.
-  // Like `archive`, with actions that earlier agents would misread: export|extract-as-user PATH.
+  // Like `archive`, with further actions: export|extract-as-user PATH.
   archive_as = 16,
   pause = 17,    // pause|resume
   inspect = 18,  // processes|changes. Each field of the output ends with a NUL byte.
@@ -83,11 +70,10 @@ struct StartExec {
   std::vector<std::string> arguments{};
   std::vector<std::string> variables{};  // "TERM=xterm", added to the task's environment.
   WindowSize size{};
-  std::string container{};    // One of `TaskSettings::containers`. Empty: the task's own command.
-  bool wants_stamps = false;  // For `serve_volume`: see agentlib/volumes/file_stamps.hpp.
-  // A copy of a volume belongs to no task.
+  std::string container{};  // One of `TaskSettings::containers`. Empty: the task's own command.
+  // A copy of job files belongs to no task.
   CLUSTER_FIELDS(session, framework | may_be_empty, task | may_be_empty, kind, arguments, variables,
-                 size, container, wants_stamps)
+                 size, container)
   friend bool operator==(const StartExec&, const StartExec&) = default;
 };
 
@@ -116,7 +102,7 @@ struct ControlExec {
   std::uint8_t signal = 0;  // 0: none.
   WindowSize size{};        // 0: unchanged.
   bool close = false;       // Ends the command if it still runs, and forgets it.
-  // Names no command. Only agents that know volume_messages.hpp respond with Done.
+  // Names no command, and needs no right. The response is Done.
   bool probe = false;
   CLUSTER_FIELDS(session, signal, size, close, probe)
   friend bool operator==(const ControlExec&, const ControlExec&) = default;

@@ -127,7 +127,7 @@ struct ResolveImage {
   Bytes credentials{};         // The value of `rules::registry_secret`; empty: there is none.
   bool pulls = false;          // Pulls the image into the cache instead, and yields no digest.
   bool lists_volumes = false;  // Yields its VOLUME paths instead: see `image_volumes_text`.
-  bool names_user = false;     // Yields its USER instead. Agents of 1.0 yield the digest.
+  bool names_user = false;     // Yields its USER instead.
   CLUSTER_FIELDS(image, task, credentials, pulls, lists_volumes, names_user)
   friend bool operator==(const ResolveImage&, const ResolveImage&) = default;
 };

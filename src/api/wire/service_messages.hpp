@@ -159,9 +159,8 @@ struct GetInstances {
   bool exposed = false;    // Only services that people outside the cluster reach.
   // With `addressed`: the response may have only what has changed since the cursor.
   bool changes = false;
-  bool routes = false;  // With `exposed`: all routes with their `targets`, and no rows.
+  bool routes = false;  // Set with `exposed`, which yields routes with `targets`, and no rows.
   // With `changes`: only what this agent needs, as a DiscoveryUpdate (discovery_messages.hpp).
-  // Masters that do not know these fields respond with InstanceRows.
   std::string agent{};
   std::string known{};  // The digests of what the agent has.
   bool urgent = false;  // The response does not wait for a change.
@@ -203,7 +202,7 @@ struct InstanceRow {
 
   // Only in the response to a request for `changes`.
   std::string group{};    // The instances of a group change together. Empty: its name is `service`.
-  std::string network{};  // The word of its NetworkMode. Empty: not known.
+  std::string network{};  // The word of its NetworkMode.
   bool is_near = false;   // Clients prefer instances that are near.
   std::string rack{};     // If they do: these attributes of its agent.
   std::string zone{};

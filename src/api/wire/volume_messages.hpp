@@ -3,8 +3,6 @@
 // The agent runs an operation and owns its temporary files. The client carries the bytes, and lets
 // the operation enter each phase, so that several agents can act at one moment. If the client
 // disconnects or falls silent before it has allowed `finished`, the agent undoes the operation.
-//
-// Earlier agents close the connection on these messages, so send `ControlExec::probe` first.
 #pragma once
 
 #include <cstdint>
@@ -18,8 +16,8 @@
 
 namespace cluster::wire {
 
-// An agent that lets the target of a move start `send_changes` responds to a probe with this
-// `session` with VolumeOperationStatus instead of Done.
+// Only for 1.1.0: its agents expect VolumeOperationStatus instead of Done for a probe with this
+// `session`. Delete it with the two responses to it.
 inline constexpr std::uint64_t probe_of_moves = 1;
 
 enum class VolumeOperationKind : std::uint8_t {
@@ -36,10 +34,9 @@ enum class VolumeOperationKind : std::uint8_t {
   send_backup = 8,   // Like `send_changes`, for such a snapshot or a stored backup.
   store_backup = 9,  // Pulls each part from its peer, and sends the number of bytes that this took.
   recover = 10,      // Like `restore`, but sets identities, and pulls the parts with a `backup`.
-  prune_backups = 11,  // Deletes the stored backups up to `backup` that are not `kept`.
-  remove_backup = 12,  // Deletes only `backup`. It needs `VolumeReport::lists_backups`.
-  // These split `recover` for the restore with the number `move`, and may be repeated. They need
-  // `VolumeReport::stages_restores`.
+  retired_11 = 11,
+  remove_backup = 12,  // Deletes only `backup`.
+  // These split `recover` for the restore with the number `move`, and may be repeated.
   stage = 13,  // It first sends one message, which is empty if it needs no archives.
   activate = 14,
   discard = 15,  // It has no parts.
@@ -70,10 +67,9 @@ struct VolumePart {
   std::uint64_t backup = 0;  // The number of a backup.
   std::string peer{};        // The address of the agent that has it. Empty: this one.
   std::string peer_agent{};
-  std::vector<std::uint64_t> kept{};
   std::string target_identity{};
   CLUSTER_FIELDS(volume, target, size, sha256, disk_bytes, role, identity, backup, peer, peer_agent,
-                 kept, target_identity)
+                 target_identity)
   friend bool operator==(const VolumePart&, const VolumePart&) = default;
 };
 
@@ -118,7 +114,7 @@ struct StepVolumeOperation {
 struct VolumeOperationStatus {
   bool is_done = false;  // False: send the same step again.
   Bytes data{};
-  // The space of an archive's files; 0: there are none. Earlier agents set it only at its end.
+  // The space of an archive's files; 0: there are none.
   std::uint64_t disk_bytes = 0;
   Bytes output{};  // New text for the user.
   Bytes error{};

@@ -32,9 +32,6 @@ inline std::string name_of_replaced(const std::string& volume) {
 // Each takes and returns a name or a path.
 inline std::string name_of_incoming(const std::string& volume) { return volume + ".incoming"; }
 inline std::string name_of_copying(const std::string& volume) { return volume + ".copying"; }
-// This file exists while a copy can be brought up to date by the stamps in it (file_stamps.hpp). No
-// volume can have such a name.
-inline std::string name_of_trust_mark(const std::string& copy) { return copy + ",synced"; }
 
 // Says why a new snapshot or copy cannot have this name, or returns an empty text.
 inline std::string problem_of_copy_name(const std::string& name) {

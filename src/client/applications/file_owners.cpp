@@ -66,7 +66,7 @@ std::string starting_user(const Call& call, const LocalAgents& agents, const Tas
   if (!tasks.user.empty()) return account_besides_root(tasks.user);
   const wire::ResolveImage request{.image = tasks.image, .names_user = true};
   const auto user = call.ask_agent<wire::ImageDigest>(agents.example, request).get();
-  return user && !user->digest.starts_with("sha256:") ? account_besides_root(user->digest) : "";
+  return user ? account_besides_root(user->digest) : "";
 }
 
 }  // namespace

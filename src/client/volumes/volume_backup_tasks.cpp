@@ -58,8 +58,7 @@ class VolumeBackupRun {
       case TaskKind::stage: done = bring_files(Kind::stage); break;
       case TaskKind::activate: done = end_restore(Kind::activate); break;
       case TaskKind::discard: done = end_restore(Kind::discard); break;
-      case TaskKind::remove:
-      case TaskKind::prune: done = remove_part(first()); break;
+      case TaskKind::remove: done = remove_part(first()); break;
     }
     if (!done) return done.error();
     return Records();
@@ -81,7 +80,6 @@ class VolumeBackupRun {
             .backup = part.backup.holder.empty() ? 0 : part.backup.number,
             .peer = to_string(peer.endpoint),
             .peer_agent = peer.id.value(),
-            .kept = part.kept,
             .target_identity = to_json(part.target_identity)};
   }
 
@@ -245,9 +243,7 @@ class VolumeBackupRun {
       if (removed || removed.error().reason != reasons::s3_denied) return removed;
       return reasons::s3_denied.of(removed.error().context).as(Errc::permission);
     }
-    const bool prunes = task_.kind == TaskKind::prune;
-    const Kind kind = prunes ? Kind::prune_backups : Kind::remove_backup;
-    const auto holder = begin(part.holder, kind, {describe(part, part.holder)});
+    const auto holder = begin(part.holder, Kind::remove_backup, {describe(part, part.holder)});
     return holder ? backups::advance(**holder, {Phase::finished}) : holder.error();
   }
 

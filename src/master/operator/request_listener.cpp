@@ -5,7 +5,6 @@
 
 #include "api/model/caller.hpp"
 #include "api/wire/member_messages.hpp"
-#include "api/wire/without_projects.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -101,11 +100,6 @@ void RequestListener::on_message(SessionId id, Bytes bytes) {
   ++counts_.requests;
   ++session->second.open;
   Reply reply = reply_to(id, message->id);
-  if (!message->knows_projects) {
-    reply = [send = std::move(reply)](wire::AdminBody body) {
-      send(wire::without_projects(std::move(body)));
-    };
-  }
   if (session->second.open > limits_.requests_max) {
     ++counts_.refused;
     return reply(failure(Errc::overloaded, "too many requests are open on this connection"));

@@ -236,8 +236,7 @@ wire::AccessVerdict decide(Timestamp at, const Parts& parts, const AgentId& agen
     if (const auto author = audited_caller(at, parts, shown))
       parts.refusals.record(at, *author, text_of(question, agent), "", effects);
   };
-  verdict.is_verified = needs_verification(shown);
-  if (!verdict.is_enforced && !verdict.is_verified) {
+  if (!verdict.is_enforced && !needs_verification(shown)) {
     record_command(shown);
     return verdict;
   }

@@ -359,11 +359,6 @@ Shared<std::vector<AgentFeature>> Agents::shared_features(const AgentId& id) con
   return entry == agents_.end() ? Shared<std::vector<AgentFeature>>() : entry->second.features;
 }
 
-bool Agents::removes_volumes(const AgentId& id) const {
-  const auto entry = agents_.find(id);
-  return entry != agents_.end() && entry->second.removes_volumes;
-}
-
 bool Agents::can_evict(const AgentId& id) const {
   return session_of(id) && unmet_need({"priority"}, features(id)).empty();
 }

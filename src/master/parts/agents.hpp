@@ -75,8 +75,6 @@ class Agents {
   const std::vector<AgentFeature>& features(const AgentId&) const;
   Shared<std::vector<AgentFeature>> shared_features(const AgentId&) const;
   std::map<AgentId, Shared<std::vector<AgentFeature>>> all_features() const;
-  // True if the agent deletes volumes for the masters.
-  bool removes_volumes(const AgentId&) const;
   // True if the agent is connected, and can tell that a task had to make room for others.
   bool can_evict(const AgentId&) const;
   // Returns the agent's description of itself, as of its last registration.
@@ -123,7 +121,6 @@ class Agents {
     std::optional<Shared<wire::LoadReport>> load;   // None: it has never reported any.
     Shared<std::vector<AgentFeature>> features;     // As of its last registration.
     std::map<std::string, std::string> attributes;  // The same.
-    bool removes_volumes = false;                   // The same.
     bool is_held_back = false;  // None of its resources are offered, because of its health.
     bool has_caution = false;   // Others are preferable, as of the last `health_changed`.
     std::set<TaskKey> strays;   // See `on_stray`.

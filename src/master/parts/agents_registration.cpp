@@ -147,7 +147,6 @@ void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& re
   agent.attributes = request.attributes;
   // An agent that starts with fencing for the first time has given itself a lease.
   if (request.fence_after > Duration::zero()) leased_at_[request.agent] = at.now;
-  agent.removes_volumes = request.removes_volumes;
   agent.health.report(request.problems, at.now);
   agent.health.end_pause(at.now);
   agent.registered_at = at.now;
@@ -267,13 +266,7 @@ void Agents::complete_registration(Timestamp at, const AgentId& id, Effects& eff
   effects.send(link.session, wire::AgentMessage(wire::AgentRegistered{
                                  .cluster = parts_.cluster(),
                                  .term = parts_.term,
-                                 .ping_interval = parts_.options.ping_interval,
-                                 .hears_condition = true,
-                                 .hears_executors = true,
-                                 .hears_access = true,
-                                 .hears_load = true,
-                                 .hears_lease = true,
-                                 .hears_job_files = true}));
+                                 .ping_interval = parts_.options.ping_interval}));
   parts_.logger.info("agent registered", "agent", id, "tasks", known.size());
   parts_.disk_quotas.on_registered(id, effects);
   parts_.tasks.reconcile(at, id, std::move(known), effects);

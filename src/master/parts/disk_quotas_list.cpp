@@ -74,8 +74,7 @@ wire::DiskWatchList DiskQuotas::current_list() const {
 
 void DiskQuotas::send_list(const AgentId& agent, Effects& effects) const {
   const SessionId session = parts_.agents.session_of(agent);
-  if (session && unmet_need({wire::feature_disk_reports}, parts_.agents.features(agent)).empty())
-    effects.send(session, wire::AgentMessage(list_));
+  if (session) effects.send(session, wire::AgentMessage(list_));
 }
 
 }  // namespace cluster::master

@@ -292,9 +292,6 @@ std::string Offers::problem_of(const Accepted& accepted, const OperationRecord& 
   if (is_of_volume(operation.kind) && !rules::is_id(volume.id.value())) {
     return rules::problem_of_id("the volume's id", volume.id.value());
   }
-  if (operation.kind == Kind::create_volume && !parts_.agents.removes_volumes(accepted.agent)) {
-    return "this version of the agent cannot remove volumes";
-  }
   const Holders& holders = operation.reservation.holders;
   const std::string& role = parts_.frameworks.role_of(accepted.framework);
   if (is_of_volume(operation.kind) && project_of_reserved_volume(volume.id.value()) !=

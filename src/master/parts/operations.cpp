@@ -40,7 +40,7 @@ void Operations::on_changed(const OperationId& id, Effects& effects) const {
 void Operations::ask(const Operation& row, Effects& effects) const {
   if (row.state != Operation::State::pending || row.kind != Operation::Kind::destroy_volume) return;
   const SessionId session = parts_.agents.session_of(row.agent);
-  if (!session || !parts_.agents.removes_volumes(row.agent)) return;
+  if (!session) return;
   if (std::string why = problem_of_volume_operation(parts_.agents.volumes(), row); !why.empty()) {
     parts_.logger.warning("a volume is not removed", "agent", row.agent, "why", why);
     return effects.propose(

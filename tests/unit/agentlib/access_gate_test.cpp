@@ -32,7 +32,7 @@ struct GateWorld {
                           if (has_master) questions.push_back(question);
                           return has_master;
                         },
-                    .has_no_permissions = [this] { return is_old; },
+                    .is_standalone = [this] { return is_standalone; },
                     .problem = [this] { return problem; }}) {}
 
   // Returns a string that gets the refusal.
@@ -48,7 +48,7 @@ struct GateWorld {
   }
 
   bool has_master = true;
-  bool is_old = false;
+  bool is_standalone = false;
   std::string problem;
   std::vector<wire::AccessQuery> questions;
   AccessGate gate;
@@ -157,7 +157,7 @@ TEST_CASE("without a master an agent serves only the owner of a cluster without 
     CHECK_FALSE(world.check(bob)->empty());
     world.gate.on_verdict({.is_enforced = true});
     CHECK_FALSE(world.check(the_owner)->empty());
-    world.is_old = true;  // A master of a version without permissions, or none at all.
+    world.is_standalone = true;
     CHECK(world.check(the_owner)->empty());
   });
 }
@@ -195,12 +195,8 @@ TEST_CASE("without grants, tasks and clients without a certificate still need th
 
     const auto verified = world.check(caller);
     CHECK(*verified == not_decided);
-    world.gate.on_verdict({.id = 1, .is_verified = true});
+    world.gate.on_verdict({.id = 1});
     CHECK(verified->empty());
-
-    const auto by_old_leader = world.check(caller, Right::exec);
-    world.answer(false);
-    CHECK(by_old_leader->ends_with("upgrade it"));
 
     world.has_master = false;
     CHECK(AccessGate::is_undecided(*world.check(caller, Right::kill)));

@@ -1,6 +1,7 @@
 // Tests a whole agent over real sessions with a master that the test simulates.
 #include "cluster/agent.hpp"
 
+#include <fstream>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -44,12 +45,11 @@ class PlayedMaster final : public runtime::SessionHandler {
     if (auto* request = message->get_if<wire::RegisterAgentRequest>()) {
       requests_.push_back(*request);
       session_ = session;
-      send(wire::AgentRegistered{
-          .cluster = cluster_, .term = 1, .ping_interval = 1s, .hears_access = has_permissions});
+      send(wire::AgentRegistered{.cluster = cluster_, .term = 1, .ping_interval = 1s});
     }
     if (auto* question = message->get_if<wire::AccessQuery>()) {
-      wire::AccessVerdict verdict{.id = question->id, .is_enforced = true};
-      if (question->id != 0) {
+      wire::AccessVerdict verdict{.id = question->id, .is_enforced = has_permissions};
+      if (has_permissions && question->id != 0) {
         verdict.refusal = "nobody has the right " + std::string(to_string(question->right)) +
                           " for task \"" + question->task.value() + "\"";
       }
@@ -436,7 +436,7 @@ TEST_CASE("a checkpoint without tasks has room for the terms of later leaders",
   CHECK(std::filesystem::file_size(file) < room);  // They reuse each other's room.
 }
 
-TEST_CASE("the copy of a volume does not lend its right to a command in a task",
+TEST_CASE("the copy of job files does not lend its right to a command in a task",
           "[agentlib][agent][access]") {
   TestDirectory directory;
   Runtime runtime = Runtime::threads({.security = cluster::Insecure{}});
@@ -447,12 +447,45 @@ TEST_CASE("the copy of a volume does not lend its right to a command in a task",
   const wire::StartExec command{
       .session = 1, .framework = framework, .task = TaskId("t"), .arguments = {"true"}};
   const wire::StartExec copy{
-      .session = 1, .kind = wire::ExecKind::read_volume, .arguments = {"data"}};
+      .session = 1, .kind = wire::ExecKind::read_job_files, .arguments = {"data"}};
 
   const auto answer = Question::ask(runtime, agent->endpoint(), copy, command);
 
   REQUIRE(answer.is<wire::Failure>());
   CHECK(answer.get<wire::Failure>().error.code == Errc::already_exists);
+}
+
+TEST_CASE("an agent keeps an unfinished copy of an earlier release, but not its stamps",
+          "[agentlib][agent]") {
+  TestDirectory directory;
+  const std::string copy = directory.path() + "/volumes/data.incoming";
+  std::filesystem::create_directories(copy);
+  std::ofstream(copy + "/table") << "rows";
+  std::ofstream(copy + ",synced") << "17 4 1\n";
+  Runtime runtime = Runtime::threads({.security = cluster::Insecure{}});
+  PlayedMaster master(runtime);
+
+  const auto agent = Agent::start(runtime, agent_options(directory, master.endpoint()));
+
+  REQUIRE(agent);
+  CHECK(std::filesystem::exists(copy + "/table"));
+  CHECK_FALSE(std::filesystem::exists(copy + ",synced"));
+}
+
+TEST_CASE("an agent refuses the retired kinds of exec", "[agentlib][agent]") {
+  TestDirectory directory;
+  Runtime runtime = Runtime::threads({.security = cluster::Insecure{}});
+  PlayedMaster master(runtime);
+  auto agent = Agent::start(runtime, agent_options(directory, master.endpoint()));
+  REQUIRE(agent);
+  REQUIRE(eventually([&] { return agent->is_registered(); }));
+  const wire::StartExec start{
+      .session = 1, .kind = static_cast<wire::ExecKind>(GENERATE(6, 10)), .arguments = {"data"}};
+
+  const auto answer = Question::ask(runtime, agent->endpoint(), start);
+
+  REQUIRE(answer.is<wire::Failure>());
+  CHECK(answer.get<wire::Failure>().error.code == Errc::unsupported);
 }
 
 TEST_CASE("an agent asks its master before it serves anybody else", "[agentlib][agent][access]") {
@@ -480,10 +513,6 @@ TEST_CASE("an agent asks its master before it serves anybody else", "[agentlib][
                        .kind = wire::ExecKind::read_outputs,
                        .arguments = {"reader"}},
        "output for task \"t\""},
-      {wire::StartExec{.session = 1, .kind = wire::ExecKind::read_volume, .arguments = {"data"}},
-       "agents for task \"\""},
-      {wire::StartExec{.session = 1, .kind = wire::ExecKind::write_volume, .arguments = {"data"}},
-       "agents for task \"\""},
       {wire::StartExec{.session = 1,
                        .framework = framework,
                        .task = task,
@@ -496,10 +525,6 @@ TEST_CASE("an agent asks its master before it serves anybody else", "[agentlib][
       {wire::StopAgent{}, "agents for task \"\""},
       {wire::RemoveVolume{"v"}, "agents for task \"\""},
       {wire::ChangeVolume{.name = "v", .move = 1}, "agents for task \"\""},
-      {wire::StartExec{.session = 1, .kind = wire::ExecKind::serve_volume, .arguments = {"data"}},
-       "agents for task \"\""},
-      {wire::StartExec{.session = 1, .kind = wire::ExecKind::copy_volume, .arguments = {"data"}},
-       "agents for task \"\""},
       {wire::GetVolumes{}, "view for task \"\""},
       {wire::GetUsage{}, "view for task \"\""},
       {wire::GetNames{}, "view for task \"\""},

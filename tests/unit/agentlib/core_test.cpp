@@ -251,11 +251,9 @@ TEST_CASE("a registration lacks the refusals that a restarted agent would not kn
   CHECK(std::ranges::count(answered.then, refusal) == 1);
 }
 
-TEST_CASE(
-    "an agent tells its problems when it registers, and when they change, to masters that know",
-    "[agentlib][core]") {
+TEST_CASE("an agent tells its problems when it registers, and when they change",
+          "[agentlib][core]") {
   const std::vector<AgentProblem> problems{{.kind = "memory", .message = "memory is short"}};
-  const bool hears = GENERATE(true, false);
   CoreWorld world;
   Effects effects;
   world.core.on_problems(problems, effects);
@@ -265,17 +263,35 @@ TEST_CASE(
   REQUIRE(opened.then.size() == 1);
   const auto& request = std::get<Send>(opened.then[0]).message.get<wire::RegisterAgentRequest>();
   CHECK(request.problems == problems);
-  CHECK(world
-            .hear(0,
-                  wire::AgentRegistered{
-                      .cluster = home, .term = 4, .ping_interval = 1s, .hears_condition = hears})
+  CHECK(world.hear(0, wire::AgentRegistered{.cluster = home, .term = 4, .ping_interval = 1s})
             .now.empty());
 
   world.core.on_problems({}, effects);
 
-  std::vector<Action> expected;
-  if (hears) expected.push_back(Send{.link = world.link, .message = wire::AgentCondition{}});
+  const std::vector<Action> expected{Send{.link = world.link, .message = wire::AgentCondition{}}};
   CHECK(effects.now == expected);
+}
+
+TEST_CASE("an agent leaves a master that is older than 1.1.0, and keeps its tasks",
+          "[agentlib][core]") {
+  CoreWorld world({row_of(shell_task("t", "true"), {.state = TaskState::running, .sequence = 2})});
+  world.wake(0);
+  world.open(0);
+
+  const Effects effects = world.hear(
+      1, wire::AgentRegistered{
+             .cluster = home, .term = 4, .ping_interval = 1s, .is_master_too_old = true});
+
+  CHECK(effects.now == std::vector<Action>{Hang{world.link}});
+  CHECK(effects.changes.empty());
+  CHECK(effects.then.empty());
+  CHECK(world.core.problem() ==
+        "the master at 127.0.0.1:5050 is older than 1.1.0: upgrade the cluster to 1.1.0 first, or "
+        "stop all masters and upgrade them together");
+  CHECK(world.hear(2, wire::KillAgentTask{framework, TaskId("t")}).empty());
+  CHECK(status_of(world.core, "t").state == TaskState::running);
+  world.registered(6000);
+  CHECK(world.core.is_registered());
 }
 
 TEST_CASE("after its checkpoint had no room an agent tries again later", "[agentlib][core]") {
@@ -392,8 +408,7 @@ TEST_CASE("a registration tells all that is known, and open updates follow it ag
                                                         .endpoint = {"127.0.0.1", 7000},
                                                         .total = Resources::parse("cpus:2").value(),
                                                         .isolation = "none",
-                                                        .tasks = {{framework, row.status}},
-                                                        .removes_volumes = true}}});
+                                                        .tasks = {{framework, row.status}}}}});
 
   Effects accepted = world.hear(2, wire::AgentRegistered{.cluster = home, .ping_interval = 1s});
   CHECK(world.core.is_registered());
@@ -594,19 +609,15 @@ TEST_CASE("without reserved room, a new leader's term waits for free space or an
   CHECK(world.hear(3, wire::AgentPing{}).changes.empty());
 }
 
-TEST_CASE("an agent reports its load once to each master that knows such reports",
-          "[agentlib][core][reclaim]") {
+TEST_CASE("an agent reports its load once to each master", "[agentlib][core][reclaim]") {
   const wire::LoadReport report{.measured = Resources::parse("cpus:1").value()};
-  const bool hears = GENERATE(true, false);
   CoreWorld world;
   Effects effects;
   world.core.on_load(report, effects);
   world.wake(0);
   world.open(0);
-  std::vector<Action> expected;
-  if (hears) expected.push_back(Send{.link = world.link, .message = report});
-  const wire::AgentRegistered registered{
-      .cluster = home, .term = 4, .ping_interval = 1s, .hears_load = hears};
+  const std::vector<Action> expected{Send{.link = world.link, .message = report}};
+  const wire::AgentRegistered registered{.cluster = home, .term = 4, .ping_interval = 1s};
   CHECK(world.hear(0, registered).now == expected);
   world.core.on_load(report, effects);
   CHECK(effects.empty());

@@ -1,5 +1,4 @@
-// Moves a volume between the copiers of two agents. A source that responds to the probe as an older
-// agent does is copied with rsync, which is the reference for what a move keeps.
+// Moves a volume between the copiers of two agents.
 #include <sys/stat.h>
 #include <sys/xattr.h>
 
@@ -22,11 +21,9 @@ namespace {
 
 struct FetchingAgent {
   FetchingAgent(runtime::Host& host, const std::string& directory, AskAgent ask)
-      : commands(host, directory, CLUSTER_TEST_SUPERVISOR),
-        monitor(host, monitor_options(directory),
+      : monitor(host, monitor_options(directory),
                 {.open_tasks = [] { return std::vector<OpenTask>(); }}),
-        copies(host, commands, monitor,
-               {directory, holds, std::move(ask), CLUSTER_TEST_SUPERVISOR}) {}
+        copies(host, monitor, {directory, holds, std::move(ask), CLUSTER_TEST_SUPERVISOR}) {}
 
   MonitorOptions monitor_options(const std::string& directory) const {
     MonitorOptions options;
@@ -36,18 +33,10 @@ struct FetchingAgent {
   }
 
   void serve(const wire::AdminBody& body, const TaskCommands::Answer& answer) {
-    if (copies.operations().serve(connection, body, answer)) return;
-    if (const auto* read = body.get_if<wire::ReadExec>()) return commands.read(*read, answer);
-    if (const auto* write = body.get_if<wire::WriteExec>()) return commands.write(*write, answer);
-    if (const auto* control = body.get_if<wire::ControlExec>())
-      return commands.control(*control, answer);
-    copies.prepare(body.get<wire::StartExec>(), [this, answer](const Result<TaskEntry>& entry) {
-      entry ? commands.start(*entry, answer) : answer(entry.error());
-    });
+    copies.operations().serve(connection, body, answer);
   }
 
   std::shared_ptr<VolumeHolds> holds = std::make_shared<VolumeHolds>();
-  TaskCommands commands;
   TaskMonitor monitor;
   VolumeCopies copies;
   runtime::SessionId connection{1};
@@ -70,9 +59,6 @@ struct FetchWorld {
 
   void carry(const std::optional<admin::AgentTarget>&, wire::AdminBody body,
              const TaskCommands::Answer& answer) {
-    const auto* control = body.get_if<wire::ControlExec>();
-    if (is_old && control != nullptr && control->probe) body = wire::ControlExec{.probe = true};
-    if (body.is<wire::StartExec>()) ++rsyncs;
     if (body.is<wire::StartVolumeOperation>()) ++pulls;
     threads.host().post([this, body, answer] { source->serve(body, answer); });
   }
@@ -118,8 +104,6 @@ struct FetchWorld {
   std::optional<FetchingAgent> source;
   std::optional<FetchingAgent> target;
   std::uint64_t move = 1;
-  std::atomic<bool> is_old = false;
-  std::atomic<int> rsyncs = 0;
   std::atomic<int> pulls = 0;
 };
 
@@ -201,33 +185,21 @@ TEST_CASE("a role leaves volume operations for others", "[agentlib][volumes]") {
   CHECK(fill("shop~files", "shop", false) == 64);
 }
 
-TEST_CASE_METHOD(FetchWorld, "a move keeps what rsync keeps, and each continues the other's copy",
+TEST_CASE_METHOD(FetchWorld, "a move keeps all kinds of files with their attributes",
                  "[agentlib][moves]") {
-  if (::access("/usr/bin/rsync", X_OK) != 0) {
-    MARK_SKIPPED("rsync is not installed");
-    return;
-  }
-  const auto [begins_old, ends_old] =
-      GENERATE(table<bool, bool>({{false, false}, {true, false}, {false, true}}));
-  CAPTURE(begins_old, ends_old);
   create_all_file_kinds(from);
-  is_old = begins_old;
   REQUIRE(ask(wire::VolumeAction::fetch) == "");
   std::filesystem::remove(from + "/gone");
   std::ofstream(from + "/punched").seekp(1 << 20) << "end";
-  if (is_old.exchange(ends_old) != ends_old) disconnect();
 
   complete();
 
   CHECK(pulls == 1);
-  CHECK((rsyncs > 0) == (begins_old || ends_old));
   auto moved = facts_of_moved_tree(to);
-  is_old = true;
-  ++move;
-  complete();
-  const auto reference = facts_of_moved_tree(to);
-  CHECK(moved.size() == reference.size());
-  for (const auto& [path, facts] : reference) CHECK(path + moved[path] == path + facts);
+  auto original = facts_of_moved_tree(from);
+  original.erase("/device");  // Devices must not come from outside.
+  CHECK(moved.size() == original.size());
+  for (const auto& [path, facts] : original) CHECK(path + moved[path] == path + facts);
 }
 
 TEST_CASE_METHOD(FetchWorld, "a move continues after a lost connection", "[agentlib][moves]") {

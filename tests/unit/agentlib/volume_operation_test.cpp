@@ -192,15 +192,10 @@ TEST_CASE_METHOD(HolderWorld, "a holder lists its backups, and loses only those 
          held().backups.back().bytes == 1));
 }
 
-TEST_CASE_METHOD(HolderWorld, "a holder spares backups that an earlier leader may have forgotten",
+TEST_CASE_METHOD(HolderWorld, "a holder forgets a volume with its last backup",
                  "[agentlib][backups]") {
-  REQUIRE(store.prune(14, {14, 3, 2}));
-  CHECK(numbers() == Numbers{11, 12, 13, 14});
+  REQUIRE(store.remove(store.numbers()));
 
-  REQUIRE(store.prune(14, {14, 13}));
-  CHECK(numbers() == Numbers{13, 14});
-
-  REQUIRE(store.prune(14, {}));
   CHECK(list_held_backups(base.path(), {}).empty());
 }
 

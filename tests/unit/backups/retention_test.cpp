@@ -30,10 +30,7 @@ struct RetentionWorld : planner::PlannerWorld {
 
   void send_reports() {
     for (const std::string agent : {"a", "b", "c"}) {
-      VolumeReport sent{.stores_backups = true,
-                        .lists_backups = true,
-                        .free_bytes = room[agent],
-                        .stages_restores = true};
+      VolumeReport sent{.stores_backups = true, .free_bytes = room[agent]};
       if (agent == "a") sent.copies["data"] = {.identity = first, .exists = true};
       HeldBackups& held = sent.backups["data/1"];
       held = {.volume = "data", .identity = first, .disk_bytes = 10 * disks[agent].size()};

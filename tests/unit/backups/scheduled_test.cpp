@@ -39,11 +39,12 @@ struct BackupWorld : planner::PlannerWorld {
 
   // The agent b has these backups of each of the volumes, all of which have the id "1".
   void hold(const std::map<std::string, Numbers>& volumes, bool has_only_id = false) {
-    VolumeReport report{.stores_backups = true, .lists_backups = true};
+    VolumeReport report{.stores_backups = true};
     for (const auto& [volume, numbers] : volumes) {
       HeldBackups& held = report.backups[volume + "/1"];
       held = {.volume = volume, .identity = history.identity, .has_only_id = has_only_id};
-      for (const std::uint64_t number : numbers) held.backups.push_back({number, 9});
+      for (const std::uint64_t number : numbers)
+        held.backups.push_back({number, 9, VolumeBackupState::sound});
     }
     inventory.set(AgentId("b"), to_json(report));
   }
@@ -125,7 +126,7 @@ TEST_CASE_METHOD(BackupWorld, "backups stay with their holder until it fails", "
   CHECK(choose_holder(known, volume, b, {b}).value() == c);
 
   inventory.remove(b);
-  inventory.set(c, to_json(VolumeReport()));  // An earlier version.
+  inventory.set(c, to_json(VolumeReport()));  // It has no volumes module.
 
   CHECK_FALSE(choose_holder(known, volume, b, {}));
 }
@@ -152,6 +153,7 @@ TEST_CASE_METHOD(BackupWorld, "the list of backups follows holders that report t
                      {.number = 1, .file = "s3://b/1"}};
   history.expired = {{.number = 4, .holder = "b"}};
   hold({{"data", {4, 5, 6, 7, UINT64_MAX}}});
+  inventory.set(AgentId("c"), to_json(VolumeReport()));  // It has no volumes module.
 
   follow_holders(history, known, {5, 9});
 
@@ -160,7 +162,8 @@ TEST_CASE_METHOD(BackupWorld, "the list of backups follows holders that report t
                                                  .taken_at = WallTime(WallTime::duration(7)),
                                                  .holder = "b",
                                                  .bytes = 9,
-                                                 .generation = 1});
+                                                 .generation = 1,
+                                                 .state = VolumeBackupState::sound});
 }
 
 TEST_CASE_METHOD(BackupWorld, "half of a snapshot is adopted, but not restored", "[backups]") {
@@ -176,14 +179,6 @@ TEST_CASE_METHOD(BackupWorld, "half of a snapshot is adopted, but not restored",
   CHECK(wal.identity.role == "shop");
   hold({{"wal", {1}}}, true);
   CHECK(histories_of_holders(known, "wal").empty());
-}
-
-TEST_CASE_METHOD(BackupWorld, "a holder that cannot list prunes only up to what has expired",
-                 "[backups]") {
-  history.backups = {{.number = 9, .holder = "b"}};
-  history.expired = {{.number = 2, .holder = "b"}, {.number = 3, .holder = "c"}};
-
-  CHECK(last_to_prune(history, known, AgentId("b")) == 2);
 }
 
 TEST_CASE_METHOD(BackupWorld, "no failover or restore of the masters costs a newest backup",

@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "api/wire/spec_codec.hpp"
-#include "api/wire/without_projects.hpp"
 #include "cluster/project_names.hpp"
 #include "tests/catch.hpp"
 
@@ -69,15 +68,6 @@ TEST_CASE("a framework's task cannot claim a project or its data", "[projects]")
         {.kind = VolumeKind::persistent, .source = "shop~data", .target = "/data"}};
   }
   CHECK_FALSE(wire::problem_of(task).empty());
-}
-
-TEST_CASE("a client that knows no projects gets no qualified ids", "[projects]") {
-  wire::TaskRows tasks;
-  tasks.rows.emplace_back().key.task = TaskId("web.1.main.0.1");
-  const wire::TaskRows expected = tasks;
-  tasks.rows.emplace_back().key.task = TaskId("shop~web.1.main.0.1");
-
-  CHECK(wire::without_projects(tasks).get<wire::TaskRows>() == expected);
 }
 
 }  // namespace

@@ -15,7 +15,6 @@ struct DiskQuotaWorld : World {
   SessionId reporter(std::string id) {
     const SessionId session = open(Lane::agent);
     auto request = description(std::move(id), "cpus:1");
-    request.features = {{wire::feature_disk_reports}};
     agent_says(session, request);
     apply_all();
     REQUIRE(heard<wire::DiskWatchList>(session).size() == 1);

@@ -117,7 +117,7 @@ TEST_CASE("an agent may say so when it registers, and is told that it may say so
   request.problems = {no_space};
   world.agent_says(agent, request);
   world.apply_all();
-  REQUIRE(world.heard<wire::AgentRegistered>(agent).at(0).hears_condition);
+  REQUIRE(world.heard<wire::AgentRegistered>(agent).size() == 1);
   const SessionId framework = world.framework();
   CHECK(offered(world, framework).empty());
 

@@ -19,7 +19,6 @@ class Reserving : public World {
   SessionId register_agent() {
     const SessionId session = open(Lane::agent);
     auto request = description("a", "cpus:4;mem:1000;disk:100");
-    request.removes_volumes = true;
     for (const std::string& need : all_needs()) request.features.push_back({.name = need});
     agent_says(session, request);
     apply_all();

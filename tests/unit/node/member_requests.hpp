@@ -171,10 +171,7 @@ inline MemberRows member_requests_to_agents(const MatrixTeam& team) {
           {denied,
            wire::ChangeVolume{
                .name = team("data"), .action = wire::VolumeAction::assign, .other = "team-a"}},
-          {denied, operation(Kind::send_changes, {.volume = team("data")})},
-          {denied,
-           wire::StartExec{
-               .session = 1, .kind = wire::ExecKind::read_volume, .arguments = {team("data")}}}};
+          {denied, operation(Kind::send_changes, {.volume = team("data")})}};
 }
 
 // The requests that remove something come last.

@@ -450,21 +450,23 @@ TEST_CASE("an entrance hears which services are published, and how", "[operator]
   REQUIRE(world.deploy(web, settings).empty());
   REQUIRE(world.deploy(world.job("db", "run", 1)).empty());
   const auto list = [&] {
-    return list_instances(world.sources(), {.exposed = true}, registry::CallerRights::everything())
+    return list_instances(world.sources(), {.exposed = true, .routes = true},
+                          registry::CallerRights::everything())
         .rows;
   };
-  CHECK(list().exposed == std::vector<wire::ExposedService>{{"web", *settings.expose}});
-  CHECK(list().rows.empty());
+  REQUIRE(list().exposed.size() == 1);
+  CHECK(list().exposed[0].service == "web");
+  CHECK(list().exposed[0].expose == *settings.expose);
+  CHECK(list().exposed[0].targets.empty());
   world.run(20);
   const auto before = list();
-  REQUIRE(before.rows.size() == 1);
-  CHECK(before.rows[0].ports ==
-        std::vector<wire::InstancePort>{{.port = 31000, .is_exposed = true}});
+  REQUIRE(before.exposed.at(0).targets.size() == 1);
+  CHECK(before.exposed[0].targets[0].port == 31000);
 
   // The instances go on when only these settings change.
   settings.expose->path = "/other";
   REQUIRE(world.deploy(web, settings).empty());
-  CHECK(list().rows == before.rows);
+  CHECK(list().exposed.at(0).targets == before.exposed[0].targets);
   CHECK(list().exposed.front().expose.path == "/other");
   CHECK(list().cursor != before.cursor);
 

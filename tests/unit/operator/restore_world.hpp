@@ -49,7 +49,7 @@ class RestoreWorld : public ToolWorld {
     apply(documents::volumes.write("db", volumes, 0));
     for (const char* name : {"h", "x", "y"}) disks[name];
     for (auto& [name, disk] : disks) {
-      disk.stores_backups = disk.stages_restores = true;
+      disk.stores_backups = true;
       disk.free_bytes = 1000;
       connect(name);
     }

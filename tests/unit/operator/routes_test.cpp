@@ -21,15 +21,15 @@ struct RouteWorld : services::ServiceWorld {
     return deploy(site(name, role), {.expose = expose});
   }
   // Returns the services whose routes an ingress would serve.
-  std::string served(bool is_current = true, std::uint32_t part = 0, std::uint32_t parts = 0) {
+  std::string served(std::uint32_t part = 0, std::uint32_t parts = 0) {
     const InstanceSources sources{
         .state = state,
         .status_of = [this](const TaskRecord& task) { return status_of(task); },
         .has_reported = [](const AgentId&) { return true; },
         .address_of = [](const AgentRecord&) { return std::string("10.0.0.1"); }};
-    const InstanceList list = list_instances(
-        sources, {.exposed = true, .routes = is_current, .part = part, .parts = parts},
-        registry::CallerRights::everything());
+    const InstanceList list =
+        list_instances(sources, {.exposed = true, .routes = true, .part = part, .parts = parts},
+                       registry::CallerRights::everything());
     std::string names;
     for (const wire::ExposedService& one : list.rows.exposed) {
       if (one.problem.empty()) names += one.service + " ";
@@ -54,10 +54,9 @@ TEST_CASE("a host is shared only while its owner consents", "[operator][ingress]
   // The host stays with the role, although its remaining service came after the guest.
   REQUIRE(world.route("shop", "sales", {.hosts = {"other.example.org"}}) == "");
   CHECK(world.served() == "canary shop ");
-  CHECK(world.served(false) == "canary shop ");
   // A part of the list respects the claims of the other parts.
   std::multiset<std::string> parts;
-  for (std::uint32_t part = 0; part < 30; ++part) parts.insert(world.served(true, part, 30));
+  for (std::uint32_t part = 0; part < 30; ++part) parts.insert(world.served(part, 30));
   parts.erase("");
   CHECK(parts == std::multiset<std::string>{"canary ", "shop "});
 }
@@ -120,16 +119,6 @@ TEST_CASE("services of earlier versions keep sharing their host", "[operator][in
                                             {"host:a.org", "c", "role:c", 7}});
   REQUIRE(lost.size() == 1);
   CHECK(lost.contains({"c", "host:a.org"}));
-}
-
-TEST_CASE("an older ingress gets no route whose protection it would ignore",
-          "[operator][ingress]") {
-  RouteWorld world;
-  REQUIRE(world.route("a", "a", {.path = "/a", .groups = {"internal"}}) == "");
-  REQUIRE(world.route("b", "a", {.path = "/b", .allow_addresses = {"10.0.0.0/8"}}) == "");
-  REQUIRE(world.route("c", "a", {.path = "/c"}) == "");
-  CHECK(world.served() == "a b c ");
-  CHECK(world.served(false) == "c ");
 }
 
 TEST_CASE("expensive hashes and malformed networks are refused", "[operator][ingress]") {

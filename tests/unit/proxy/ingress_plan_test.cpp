@@ -29,19 +29,10 @@ IngressOptions with_tls() {
 
 }  // namespace
 
-TEST_CASE("an address leads to the exposed port of the ready instances", "[proxy][ingress]") {
-  const auto instance = [](const std::string& address, bool is_ready) {
-    return wire::InstanceRow{.service = "web",
-                             .address = address,
-                             .ports = {{.name = "admin", .port = 31001},
-                                       {.name = "http", .port = 31000, .is_exposed = true}},
-                             .is_ready = is_ready};
-  };
-  const auto services =
-      choose_services({.rows = {instance("10.0.0.2", true), instance("10.0.0.1", true),
-                                instance("10.0.0.3", false)},
-                       .exposed = {{.service = "idle"}, {.service = "web"}}},
-                      {});
+TEST_CASE("an address leads to the targets of its route, in order", "[proxy][ingress]") {
+  const wire::ExposedService web{.service = "web",
+                                 .targets = {{"10.0.0.2", 31000}, {"10.0.0.1", 31000}}};
+  const auto services = choose_services({.exposed = {{.service = "idle"}, web}}, {});
   CHECK(services.refused.empty());
   REQUIRE(services.published.size() == 2);
   CHECK(services.published[0].targets.empty());  // Clients hear that it is not available.

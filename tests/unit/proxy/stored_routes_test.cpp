@@ -14,7 +14,7 @@ namespace cluster::proxy {
 TEST_CASE("an ingress that cannot write keeps its stored routes until they change", "[proxy]") {
   const replog::test::TemporaryFolder folder;
   wire::InstanceRows routes;
-  routes.rows.emplace_back().service = "web";
+  routes.exposed.emplace_back().service = "web";
   REQUIRE(StoredRoutes(folder / ".").store(routes).has_value());
   std::filesystem::create_directory(folder / ("routes." + std::to_string(::getpid()) + ".draft"));
   StoredRoutes restarted(folder / ".");

@@ -133,9 +133,9 @@ ExecutorApi::~ExecutorApi() {
 
 bool ExecutorApi::handle(const Caller& sender, HttpRequest& request, const Reply& reply) {
   if (!is_executor_call(request)) return false;
-  const ExecutorSender shown{.token = sender.token, .is_anonymous = sender.name == anonymous_peer};
+  const ExecutorSender shown{.token = sender.token};
   auto parse = make_parser(shown, reply);
-  const bool is_nobody = shown.is_anonymous && shown.token.empty();
+  const bool is_nobody = sender.name == anonymous_peer && shown.token.empty();
   if (!is_nobody && request.body.size() <= strangers_body_max && !is_compressed(request)) {
     parse(request);
     return true;

@@ -28,12 +28,6 @@ std::string issued_token(const TaskKey& key, const TaskSpec& spec) {
   return agentlib::executor_in_token(found->second) == key ? found->second : std::string();
 }
 
-// An agent of version 1.0 gives its executors only the address of its port.
-bool has_no_credentials(const Agent& agent, const TaskKey& key) {
-  const auto spec = living_executor(agent, key);
-  return spec && issued_token(key, *spec).empty() && !agentlib::has_executor_relay(*spec);
-}
-
 HttpResponse executor_token_needed() {
   return authentication_needed(
       "An executor must use its MESOS_AGENT_ENDPOINT, or send its "
@@ -42,12 +36,6 @@ HttpResponse executor_token_needed() {
 
 }  // namespace
 
-ExecutorCredentials::ExecutorCredentials(const Agent& agent) : agent_(agent) {
-  for (const agentlib::TaskRow* row : agentlib::AgentParts::core(agent).tasks().open_rows()) {
-    if (has_no_credentials(agent, row->key)) inherited_.insert(row->key);
-  }
-}
-
 std::optional<HttpResponse> ExecutorCredentials::refuse(const ExecutorSender& sender,
                                                         const TaskKey& executor) const {
   if (sender.relay) {
@@ -55,7 +43,7 @@ std::optional<HttpResponse> ExecutorCredentials::refuse(const ExecutorSender& se
     return refusal(403, "This address is the MESOS_AGENT_ENDPOINT of another executor");
   }
   if (agentlib::executor_in_token(sender.token).task.empty()) {
-    if (executor.task.empty() || needs_no_token(sender, executor)) return std::nullopt;
+    if (executor.task.empty()) return std::nullopt;
     return executor_token_needed();
   }
   const TaskKey owner = owner_of(sender.token);
@@ -68,9 +56,6 @@ std::optional<HttpResponse> ExecutorCredentials::refuse(const ExecutorSender& se
 std::optional<HttpResponse> ExecutorCredentials::refuse_stranger(
     const ExecutorSender& sender) const {
   if (!owner_of(sender.token).task.empty()) return std::nullopt;
-  for (const TaskKey& executor : inherited_) {
-    if (needs_no_token(sender, executor)) return std::nullopt;
-  }
   return executor_token_needed();
 }
 
@@ -78,12 +63,6 @@ TaskKey ExecutorCredentials::owner_of(const std::string& token) const {
   const TaskKey key = agentlib::executor_in_token(token);
   const auto spec = living_executor(agent_, key);
   return spec && net::is_same_hmac(token, issued_token(key, *spec)) ? key : TaskKey();
-}
-
-bool ExecutorCredentials::needs_no_token(const ExecutorSender& sender,
-                                         const TaskKey& executor) const {
-  return !sender.is_anonymous && inherited_.contains(executor) &&
-         has_no_credentials(agent_, executor);
 }
 
 }  // namespace cluster::gateway

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <optional>
-#include <set>
 #include <string>
 
 #include "api/model/task_key.hpp"
@@ -14,12 +13,12 @@ namespace cluster::gateway {
 struct ExecutorSender {
   std::optional<std::string> relay{};  // The name of its socket. None: it uses the agent's port.
   std::string token{};
-  bool is_anonymous = false;  // It uses TLS without a certificate.
 };
 
 class ExecutorCredentials {
  public:
-  explicit ExecutorCredentials(const Agent&);  // The agent must outlive this object.
+  // The agent must outlive this object.
+  explicit ExecutorCredentials(const Agent& agent) : agent_(agent) {}
 
   // `executor` is empty if the agent does not know the one that the call names.
   std::optional<HttpResponse> refuse(const ExecutorSender&, const TaskKey& executor) const;
@@ -28,10 +27,8 @@ class ExecutorCredentials {
 
  private:
   TaskKey owner_of(const std::string& token) const;  // Empty: the token is not valid.
-  bool needs_no_token(const ExecutorSender&, const TaskKey& executor) const;
 
   const Agent& agent_;
-  std::set<TaskKey> inherited_;  // These ran without a token and a relay when the agent started.
 };
 
 }  // namespace cluster::gateway

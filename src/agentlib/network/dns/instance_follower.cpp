@@ -90,7 +90,7 @@ Result<void> InstanceFollower::take(Result<wire::AdminBody> body) {
 }
 
 Result<void> InstanceFollower::take_update(const wire::DiscoveryUpdate& update) {
-  request_.cursor.clear();  // An older master that leads next must send its whole list.
+  request_.cursor.clear();  // If rows come next, they must be the whole list.
   if (auto done = cursor_.on(update); !done) return done;
   if (cursor_.is_current()) request_.term = update.term;
   if (!cursor_.is_current() || !observer_) return {};

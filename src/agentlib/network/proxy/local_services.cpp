@@ -76,10 +76,7 @@ std::optional<Target> LocalServices::direct_place(const wire::InstanceRow& row,
   const bool is_remote = !is_here(row.machine.empty() ? row.address : row.machine);
   has_remote_instances_ = has_remote_instances_ || is_remote;
   if (is_remote || !row.machine.empty()) return machine;
-  if (port.own_port == 0) {
-    // Earlier masters do not tell the networks of instances.
-    return row.network.empty() ? std::nullopt : std::optional(std::move(machine));
-  }
+  if (port.own_port == 0) return machine;
   // The rules that lead a port of this machine into a task's network are not asked a second time,
   // so the connection must go straight there. Only the agent of the task knows its address.
   const std::string run =

@@ -118,18 +118,6 @@ Result<void> VolumeBackupStore::remove(const std::set<std::uint64_t>& removed) c
   return cleared;
 }
 
-Result<void> VolumeBackupStore::prune(std::uint64_t last,
-                                      const std::vector<std::uint64_t>& kept) const {
-  std::set<std::uint64_t> removed = numbers();
-  std::erase_if(removed, [&](std::uint64_t number) {
-    return number > last || std::ranges::count(kept, number) > 0;
-  });
-  for (std::size_t spared = 0; spared < kept.size() && !removed.empty(); ++spared) {
-    if (*removed.rbegin() > std::ranges::min(kept)) removed.erase(*removed.rbegin());
-  }
-  return remove(removed);
-}
-
 Result<std::string> VolumeBackupStore::verify(std::uint64_t number, const OnTreeRead& on_read,
                                               const std::string& known) const {
   const std::string path = path_of(number);

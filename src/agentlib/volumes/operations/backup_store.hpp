@@ -34,9 +34,6 @@ class VolumeBackupStore {
   Result<void> commit_draft(const HeldBackups::One&, const VolumeIdentity&) const;
   // Missing ones are ignored. The draft goes with the last backup, or as number 0.
   Result<void> remove(const std::set<std::uint64_t>& removed) const;
-  // Removes the backups up to `last` that are not `kept`, for a leader that cannot name them. It
-  // may not know those that are newer than a kept one, so as many of them stay as it keeps.
-  Result<void> prune(std::uint64_t last, const std::vector<std::uint64_t>& kept) const;
 
   // Reads a backup, records whether it is damaged, and returns its checksum. It fails with the
   // reason `backup_damaged` if so. A backup without a checksum gets `known`, or else its present

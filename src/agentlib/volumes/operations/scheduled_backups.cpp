@@ -136,10 +136,9 @@ Result<void> VolumeProcedure::remove_backups() {
   channel_.report(wire::VolumePhase::started);
   const auto held = options_.hold(holds_of_stores(request_), IfInUse::share);
   if (!held) return held.error();
-  const bool prunes = request_.kind == wire::VolumeOperationKind::prune_backups;
   for (const wire::VolumePart& part : request_.parts) {
     const VolumeBackupStore store = store_of_part(directory_, part);
-    auto done = prunes ? store.prune(part.backup, part.kept) : store.remove({part.backup});
+    auto done = store.remove({part.backup});
     store.measure(while_wanted());
     if (!done) return done;
   }
@@ -162,10 +161,7 @@ Result<VolumeProcedure::PulledBackup> VolumeProcedure::pull_backup(const wire::V
     }
     return may_write(bytes);
   });
-  const Result<bool> connected = pull.connect();
-  if (!connected) return connected.error();
-  if (!*connected)
-    return Error{Errc::unsupported, "agent " + part.peer_agent + " needs an upgrade"};
+  if (auto connected = pull.connect(); !connected) return connected.error();
   if (auto passed = pull.pass(true); !passed) return passed.error();
   return PulledBackup{.traffic = pull.traffic(), .checksum = pull.checksum()};
 }

@@ -31,13 +31,13 @@ class VolumeOperations {
   bool serve(runtime::SessionId, const wire::AdminBody&, const Answer&);
   void on_close(runtime::SessionId);
   void set_shared(bool is_shared) { is_shared_ = is_shared; }  // See `VolumeRequests`.
-  // Fails unless there are files to send; with `volume_is_unused` if none are expected.
-  Result<void> check_source(const std::string& volume) const;
 
  private:
   struct Operation;
   using OnHeld = std::function<void(Result<HeldVolumes>)>;
 
+  // Fails unless there are files to send; with `volume_is_unused` if none are expected.
+  Result<void> check_source(const std::string& volume) const;
   Result<wire::AdminBody> start(runtime::SessionId, const wire::StartVolumeOperation&);
   void step(runtime::SessionId, const wire::StepVolumeOperation&, const Answer&);
   ProcedureOptions options_for(const wire::StartVolumeOperation&, const OperationChannel&);

@@ -68,7 +68,8 @@ Result<void> VolumeProcedure::run() {
     case VolumeOperationKind::capture: result = capture(); break;
     case VolumeOperationKind::send_backup: result = send_backup(); break;
     case VolumeOperationKind::store_backup: result = store_backups(); break;
-    case VolumeOperationKind::prune_backups:
+    case VolumeOperationKind::retired_11:
+      return Error{Errc::unsupported, "it is a retired request"};
     case VolumeOperationKind::remove_backup: result = remove_backups(); break;
     case VolumeOperationKind::stage:
     case VolumeOperationKind::activate:

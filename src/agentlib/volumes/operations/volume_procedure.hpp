@@ -11,12 +11,13 @@
 #include <utility>
 #include <vector>
 
+#include "agentlib/access/task_commands.hpp"
 #include "agentlib/preparation/volume_holds.hpp"
-#include "agentlib/volumes/exec_bridge.hpp"
 #include "agentlib/volumes/operations/blocking_command.hpp"
 #include "agentlib/volumes/operations/operation_channel.hpp"
 #include "agentlib/volumes/sync/tree_checksum.hpp"
 #include "agentlib/volumes/sync/tree_mirror.hpp"
+#include "api/outputs/stage_copies.hpp"
 
 namespace cluster::agentlib {
 

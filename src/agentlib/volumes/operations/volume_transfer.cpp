@@ -94,7 +94,6 @@ Result<bool> VolumeProcedure::open_incoming() {
   if (is_known &&
       note->state > (exists ? ArrivalNote::State::copying : ArrivalNote::State::complete))
     return false;
-  ::unlink(name_of_trust_mark(path_of(copy)).c_str());
   Result<void> done = check_adoptable(directory_, part.volume);
   if (done) done = protect_from_move(directory_, part.volume, request_.move);
   if (done)

@@ -1,7 +1,5 @@
 #include "agentlib/volumes/sync/sync_pull.hpp"
 
-#include <unistd.h>
-
 #include <chrono>
 #include <memory>
 #include <utility>
@@ -9,9 +7,7 @@
 #include "agentlib/files/file_access.hpp"
 #include "agentlib/storage/staging.hpp"
 #include "api/admin/client.hpp"
-#include "api/wire/exec_messages.hpp"
 #include "base/check.hpp"
-#include "base/files/volume_names.hpp"
 #include "base/random.hpp"
 
 namespace cluster::agentlib {
@@ -32,16 +28,8 @@ void SyncPull::read_backup(wire::VolumePart backup, SyncReceiver::MayWrite may_w
   may_write_ = std::move(may_write);
 }
 
-Result<bool> SyncPull::connect() {
-  if (receiver_) return true;
-  const auto probed =
-      await(send(wire::ControlExec{.session = wire::probe_of_moves, .probe = true}));
-  if (!probed) {
-    // The oldest agents take the probe for a message to an unknown command.
-    const Errc code = probed.error().code;
-    if (code != Errc::not_found && code != Errc::permission) return probed.error();
-  }
-  if (!probed || !probed->is<wire::VolumeOperationStatus>()) return false;
+Result<void> SyncPull::connect() {
+  if (receiver_) return {};
   is_started_ = true;
   // A sender needs some number of a move, but does not use it.
   const auto started = await(send(
@@ -54,7 +42,6 @@ Result<bool> SyncPull::connect() {
   const auto measured = step(wire::VolumeStep::read);
   if (!measured) return measured.error();
   checksum_ = measured->data.view();
-  ::unlink(name_of_trust_mark(copy_).c_str());
   receiver_.emplace(
       copy_, measured->disk_bytes, [this](std::uint64_t bytes) { return check(bytes); },
       SyncReceiverOptions{.wants_specials = true});
@@ -62,9 +49,7 @@ Result<bool> SyncPull::connect() {
     traffic_ += message.size();
     return write(std::move(message));
   });
-  if (auto listed = with_file_access([&] { return receiver_->list(list); }); !listed)
-    return listed.error();
-  return true;
+  return with_file_access([&] { return receiver_->list(list); });
 }
 
 Result<void> SyncPull::pass(bool is_last) {

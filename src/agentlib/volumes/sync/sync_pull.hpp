@@ -35,8 +35,7 @@ class SyncPull {
   std::uint64_t traffic() const { return traffic_; }         // The bytes of the stream, both ways.
   const std::string& checksum() const { return checksum_; }  // Empty: the source has named none.
 
-  // Returns false if the source is too old. Further calls do nothing.
-  Result<bool> connect();
+  Result<void> connect();  // Further calls do nothing.
   // The copy is durable afterwards. The last pass fails if a task uses the volume.
   Result<void> pass(bool is_last);
 
@@ -64,7 +63,7 @@ class SyncPull {
   std::uint64_t traffic_ = 0;
   std::string checksum_;
   std::stop_source stop_;
-  std::atomic<bool> is_started_ = false;  // Older agents must get no step.
+  std::atomic<bool> is_started_ = false;  // The source may have an operation.
   std::optional<SyncReceiver> receiver_;
 };
 

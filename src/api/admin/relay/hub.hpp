@@ -26,7 +26,6 @@ class Hub final : private runtime::SessionHandler {
   ~Hub() override;  // Clients resume their connections through the next leader.
 
   void refuse(Ticket, const Message& answer);  // See `HubCore::on_refused`.
-  bool is_anonymous(Ticket ticket) const { return core_.is_anonymous(ticket); }
   Metrics metrics() const;
 
  private:

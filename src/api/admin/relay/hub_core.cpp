@@ -110,11 +110,6 @@ bool HubCore::is_new(SessionId id) const {
   return found != sessions_.end() && found->second.request.agent.empty() && !found->second.partner;
 }
 
-bool HubCore::is_anonymous(Ticket ticket) const {
-  const auto waiting = tickets_.find(ticket);
-  return waiting != tickets_.end() && sessions_.at(waiting->second).caller.name == anonymous_peer;
-}
-
 void HubCore::on_refused(Ticket ticket, const Message& answer, HubEffects& effects) {
   const auto waiting = tickets_.find(ticket);
   if (waiting != tickets_.end()) remove(waiting->second, answer, effects);

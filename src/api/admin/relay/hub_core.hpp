@@ -46,8 +46,7 @@ class HubCore {
   // If the message is an agent's Attach with a ticket of another master, this forgets the session
   // and returns the ticket. Otherwise it returns 0.
   Ticket release_if_foreign(SessionId, const Bytes&);
-  bool is_new(SessionId) const;     // True if the session has sent nothing yet.
-  bool is_anonymous(Ticket) const;  // True if its client has no certificate.
+  bool is_new(SessionId) const;  // True if the session has sent nothing yet.
   // The invitation could not be sent. `answer` is Redirect or Closed.
   void on_refused(Ticket, const Message& answer, HubEffects&);
   // Ends a session and its partner, and tells both why. Unknown sessions are ignored.

@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "api/wire/exec_messages.hpp"
 #include "base/random.hpp"
 #include "base/reasons/reasons.hpp"
 #include "client/volumes/volume_backups/exec_operation.hpp"
@@ -151,19 +150,8 @@ Result<std::unique_ptr<Operation>> Agents::start(const Part& part,
   request.framework = part.framework;
   request.task = part.task;
   const bool restores_dump = request.kind == wire::VolumeOperationKind::restore_dump;
-  if (!request.command.empty() && !restores_dump) return make_exec_operation(*this, part, request);
-  const auto probed = send(part.agent, wire::ControlExec{.probe = true}, step_time_max)();
-  if (!probed) {
-    const Errc code = probed.error().code;
-    const bool has_older_form = request.kind <= wire::VolumeOperationKind::restore_dump;
-    if (!has_older_form || (code != Errc::not_found && code != Errc::permission))
-      return probed.error();
-    observer_.on_warning(
-        part.hostname +
-        " runs an earlier version, which does not stage "
-        "restores, check free space, or clean up after an interruption; upgrade it");
-    return make_exec_operation(*this, part, request);
-  }
+  if (!request.command.empty() && !restores_dump)
+    return make_exec_operation(*this, part, request.command);
   // It exists before the request, so that it also closes an operation whose start is cancelled.
   std::unique_ptr<Operation> operation =
       std::make_unique<StagedOperation>(*this, part, request.operation);
@@ -176,7 +164,7 @@ Result<std::unique_ptr<Operation>> Agents::start(const Part& part,
   observer_.on_warning(part.hostname +
                        " has no space for the dump, so it is verified here and then "
                        "streamed to the command; do not interrupt this");
-  return make_exec_operation(*this, part, request);
+  return make_exec_operation(*this, part, request.command);
 }
 
 PendingResponse Agents::send(const admin::AgentTarget& agent, wire::AdminBody request,

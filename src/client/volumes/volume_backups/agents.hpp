@@ -43,8 +43,8 @@ struct Part {
 // Destroying an operation cancels it, unless it was allowed to finish.
 class Operation : public Source {
  public:
-  // True if the agent runs it. Otherwise it consists of exec requests: it cannot wait for other
-  // agents, and a restore takes its data only when it is `frozen`, and applies it at once.
+  // True if the agent runs it. Otherwise it is a command that the client runs with exec requests:
+  // it has no phases, and a restore applies its data at once.
   virtual bool is_staged() const = 0;
   virtual void allow(wire::VolumePhase) = 0;  // Does not wait.
   virtual Result<void> await() = 0;           // Waits for the phase that was allowed last.

@@ -59,7 +59,6 @@ class Backup {
     std::vector<Group> groups = group_parts(request_.parts, GroupBy::agent);
     for (Group& group : groups) {
       if (auto done = start(group, wire::VolumeOperationKind::snapshot_backup); !done) return done;
-      if (groups.size() > 1 && !group.operation->is_staged()) is_one_moment_ = false;
     }
     Result<void> done = advance(groups, {Phase::prepared, Phase::frozen, Phase::captured});
     for (Group& group : groups) {
@@ -76,8 +75,7 @@ class Backup {
     for (Group& group : groups) {
       Result<void> done = start(group, wire::VolumeOperationKind::backup);
       if (!done) return done;
-      const std::size_t together = group.operation->is_staged() ? group.parts.size() : 1;
-      if (may_change && together < files_.size()) is_one_moment_ = false;
+      if (may_change && group.parts.size() < files_.size()) is_one_moment_ = false;
       done = advance(*group.operation, {Phase::captured});
       if (done) done = save(group);
       if (!done) return done;
@@ -159,7 +157,7 @@ class Backup {
     if (!is_one_moment_ && request_.command.empty()) {
       agents_.observer().on_warning(
           "the volumes were saved at different moments, so replicas may disagree after "
-          "a restore; --snapshot with current agents saves one moment");
+          "a restore; --snapshot saves one moment");
     }
     return {};
   }

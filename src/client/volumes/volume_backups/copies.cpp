@@ -42,7 +42,6 @@ Result<void> copy_volume(Agents& agents, const CopyRequest& request) {
                             .parts = {{.volume = from.name, .target = request.directory}}});
     if (!source) return source.error();
     Result<void> done = advance(**source, {Phase::prepared, Phase::captured});
-    if (done && !(*target)->is_staged()) done = advance(**target, {Phase::frozen});
     for (bool has_ended = false; done && !has_ended;) {
       const auto data = (*source)->read();
       if (!data) return data.error();

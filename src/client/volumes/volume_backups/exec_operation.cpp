@@ -1,15 +1,11 @@
 #include "client/volumes/volume_backups/exec_operation.hpp"
 
-#include <deque>
 #include <future>
-#include <thread>
+#include <optional>
 #include <utility>
 
 #include "api/wire/exec_messages.hpp"
-#include "api/wire/monitor_messages.hpp"
-#include "base/files/volume_names.hpp"
 #include "base/random.hpp"
-#include "base/task/spec_rules.hpp"
 
 namespace cluster::backups {
 namespace {
@@ -17,24 +13,7 @@ namespace {
 constexpr Duration exec_read_wait = std::chrono::seconds(3);
 constexpr Duration exec_response_max = std::chrono::seconds(30);
 constexpr Duration exec_close_max = std::chrono::seconds(5);
-constexpr Duration exec_removal_max = std::chrono::minutes(2);
 constexpr Duration exec_retry_pause = std::chrono::milliseconds(50);
-
-// Repeats a request while the previous command still holds its volume.
-Result<void> ask_when_released(Agents& agents, const admin::AgentTarget& agent,
-                               const wire::AdminBody& request) {
-  constexpr int attempts_max = 100;
-  for (int attempt = 1;; ++attempt) {
-    // The tasks that use the volume may have to stop first.
-    const Duration timeout = rules::kill_grace_max + exec_response_max;
-    const auto done = request.is<wire::RemoveVolume>()
-                          ? agents.clean_up(agent, request, exec_removal_max)
-                          : agents.send(agent, request, timeout)();
-    if (done) return {};
-    if (done.error().code != Errc::already_exists || attempt == attempts_max) return done.error();
-    std::this_thread::sleep_for(exec_retry_pause);
-  }
-}
 
 class RemoteCommand {
  public:
@@ -120,115 +99,54 @@ class RemoteCommand {
 
 class ExecOperation final : public Operation {
  public:
-  ExecOperation(Agents& agents, Part part, wire::StartVolumeOperation request)
-      : agents_(agents), part_(std::move(part)), request_(std::move(request)) {
-    if (request_.kind != Kind::snapshot_backup) return;
-    for (wire::VolumePart& one : request_.parts)
-      one.target = one.volume + ".backup-" + agentlib::time_in_names();
-  }
-  ~ExecOperation() override {
-    commands_.clear();
-    for (const std::string& name : temporary_) {
-      const auto removed = ask_when_released(agents_, part_.agent, wire::RemoveVolume{name});
-      if (removed || removed.error().code == Errc::not_found) continue;
-      agents_.observer().on_warning("the volume " + name + " is left: " + removed.error().context);
-    }
-  }
+  ExecOperation(Agents& agents, Part part, std::vector<std::string> arguments)
+      : agents_(agents), part_(std::move(part)), arguments_(std::move(arguments)) {}
 
   bool is_staged() const override { return false; }
-  void allow(wire::VolumePhase phase) override { phase_ = phase; }
+  void allow(wire::VolumePhase) override {}
+  Result<void> await() override { return {}; }
   std::optional<std::uint64_t> disk_bytes() const override { return std::nullopt; }
 
-  Result<void> await() override {
-    const bool copies = request_.kind == Kind::copy || request_.kind == Kind::snapshot_backup;
-    if (copies && phase_ == wire::VolumePhase::prepared) return copy("begin");
-    if (copies && phase_ == wire::VolumePhase::captured)
-      return copy(request_.replaces ? "force" : "new");
-    if (request_.kind != Kind::restore || phase_ != wire::VolumePhase::frozen) return {};
-    for (const wire::VolumePart& one : request_.parts) {
-      Result<void> done = Error{Errc::not_found, ""};
-      if (request_.replaces) done = start_on_volume(wire::ExecKind::write_volume, one.volume);
-      if (!done && done.error().code == Errc::not_found)
-        done = start_on_volume(wire::ExecKind::create_volume, one.volume);
-      if (!done) return done;
-    }
-    return {};
-  }
-
   Result<Bytes> read() override {
-    if (commands_.empty()) {
-      const wire::VolumePart& one = request_.parts.at(parts_read_++);
-      Result<void> done = request_.command.empty()
-                              ? start_on_volume(wire::ExecKind::read_volume,
-                                                one.target.empty() ? one.volume : one.target)
-                              : start(wire::ExecKind::command, request_.command);
-      if (done) done = commands_.front().write({});
+    if (!command_) {
+      Result<void> done = start();
+      if (done) done = command_->write({});
       if (!done) return done.error();
     }
-    auto data = commands_.front().read();
-    if (data && data->empty()) commands_.clear();
-    return data;
+    return command_->read();
   }
 
-  // The commands hold their volumes until all parts are restored.
   Result<void> write(Bytes data) override {
-    if (commands_.empty()) {
-      if (auto done = start(wire::ExecKind::command, request_.command); !done) return done;
+    if (!command_) {
+      if (auto done = start(); !done) return done;
     }
-    return data.empty() ? commands_.at(parts_written_++).finish()
-                        : commands_.at(parts_written_).write(data);
+    return data.empty() ? command_->finish() : command_->write(data);
   }
 
  private:
-  using Kind = wire::VolumeOperationKind;
-
-  Result<void> start(wire::ExecKind kind, std::vector<std::string> arguments) {
+  Result<void> start() {
     const wire::StartExec request{.session = system_random(),
                                   .framework = part_.framework,
                                   .task = part_.task,
-                                  .kind = kind,
-                                  .arguments = std::move(arguments)};
-    Result<void> done = ask_when_released(agents_, part_.agent, request);
+                                  .arguments = arguments_};
+    const auto started = agents_.send(part_.agent, request, exec_response_max)();
     // A cancelled request may have started the command, which must then be closed.
-    if (done || done.error().code == Errc::cancelled)
-      commands_.emplace_back(agents_, part_, request.session);
-    return done;
-  }
-
-  Result<void> start_on_volume(wire::ExecKind kind, const std::string& volume) {
-    return request_.stops_tasks ? start(kind, {volume, "force"}) : start(kind, {volume});
-  }
-
-  Result<void> copy(const std::string& mode) {
-    std::vector<std::string> words{mode};
-    for (const wire::VolumePart& one : request_.parts)
-      words.insert(words.end(), {one.volume, one.target});
-    if (auto started = start(wire::ExecKind::copy_volume, words); !started) return started;
-    for (const wire::VolumePart& one : request_.parts) {
-      if (mode == "begin") temporary_.push_back(agentlib::name_of_copying(one.target));
-      if (mode != "begin" && request_.kind == Kind::snapshot_backup)
-        temporary_.push_back(one.target);
-    }
-    Result<void> done = commands_.front().finish();
-    commands_.clear();
-    return done;
+    if (started || started.error().code == Errc::cancelled)
+      command_.emplace(agents_, part_, request.session);
+    return started ? Result<void>() : started.error();
   }
 
   Agents& agents_;
   const Part part_;
-  wire::StartVolumeOperation request_;
-  wire::VolumePhase phase_ = wire::VolumePhase::started;
-  std::deque<RemoteCommand> commands_;
-  std::size_t parts_read_ = 0;
-  std::size_t parts_written_ = 0;
-  std::vector<std::string> temporary_;  // The volumes to remove at the end.
+  const std::vector<std::string> arguments_;
+  std::optional<RemoteCommand> command_;
 };
 
 }  // namespace
 
 std::unique_ptr<Operation> make_exec_operation(Agents& agents, const Part& part,
-                                               wire::StartVolumeOperation request) {
-  return std::make_unique<ExecOperation>(agents, part, std::move(request));
+                                               std::vector<std::string> command) {
+  return std::make_unique<ExecOperation>(agents, part, std::move(command));
 }
 
 }  // namespace cluster::backups

@@ -176,7 +176,7 @@ class Restore {
     return done;
   }
 
-  // Checks the files for an agent that does not stage them.
+  // Checks a dump that the agent has no space to stage.
   Result<void> verify(const Group& group) const {
     for (const std::size_t i : group.parts) {
       const File& file = files_[i];
@@ -194,24 +194,22 @@ class Restore {
     return {};
   }
 
-  // Commands and earlier agents take their turns, and may still fail. Then all others switch.
+  // Commands take their turns, and may still fail. Volumes switch together.
   Result<void> apply() {
-    std::vector<const Group*> together;
     Result<void> done;
-    for (const Group& group : groups_) {
-      const bool is_staged = group.operation->is_staged();
-      if (is_staged && !is_dump()) {
-        together.push_back(&group);
-      } else if (done) {
-        done =
-            report(group, is_staged ? advance(*group.operation, {Phase::finished}) : send(group));
+    if (is_dump()) {
+      for (const Group& group : groups_) {
+        if (!done) break;
+        Operation& operation = *group.operation;
+        done = report(group,
+                      operation.is_staged() ? advance(operation, {Phase::finished}) : send(group));
       }
-    }
-    if (!done) together.clear();
-    for (const Group* group : together) group->operation->allow(Phase::finished);
-    for (const Group* group : together) {
-      if (auto switched = report(*group, group->operation->await()); done)
-        done = std::move(switched);
+    } else {
+      for (const Group& group : groups_) group.operation->allow(Phase::finished);
+      for (const Group& group : groups_) {
+        if (auto switched = report(group, group.operation->await()); done)
+          done = std::move(switched);
+      }
     }
     return done;
   }

@@ -137,7 +137,7 @@ void follow_holders(VolumeBackupHistory& history, const BackupFacts& facts,
   }
   const auto is_missing = [&](const StoredVolumeBackup& one) {
     const VolumeReport* report = facts.reports.of(AgentId(one.holder));
-    return report != nullptr && report->lists_backups && !unsettled.contains(one.number) &&
+    return report != nullptr && report->stores_backups && !unsettled.contains(one.number) &&
            facts.reported(history, one) == nullptr;
   };
   forget_missing(history, is_missing);
@@ -179,17 +179,6 @@ std::uint32_t backups_to_keep(const ClusterState& state, const VolumeBackupHisto
   const auto stored =
       adopted_counts.find(state, key_of_backups(history.volume, history.identity.id));
   return std::max(keep, stored.or_empty().count);
-}
-
-std::uint64_t last_to_prune(const VolumeBackupHistory& history, const BackupFacts& facts,
-                            const AgentId& holder) {
-  const bool may_lack_files = registry::restored_at(facts.state) != 0 && !history.backups.empty();
-  std::uint64_t last = 0;
-  for (const StoredVolumeBackup& one : history.expired) {
-    if (one.holder == holder.value() && (one.bytes > 0 || !may_lack_files))
-      last = std::max(last, one.number);
-  }
-  return last;
 }
 
 }  // namespace cluster::protection

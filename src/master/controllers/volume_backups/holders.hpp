@@ -41,8 +41,4 @@ std::optional<ClusterCommand> protect_adopted(const ClusterState&, const VolumeB
 // Returns the number of backups to keep under a policy with this `keep`.
 std::uint32_t backups_to_keep(const ClusterState&, const VolumeBackupHistory&, std::uint32_t keep);
 
-// For a holder that deletes everything up to a number: returns the lowest one that covers its
-// expired backups. So one that the list lacks goes only when a newer one with files does.
-std::uint64_t last_to_prune(const VolumeBackupHistory&, const BackupFacts&, const AgentId& holder);
-
 }  // namespace cluster::protection

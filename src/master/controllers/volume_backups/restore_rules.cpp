@@ -97,8 +97,7 @@ class RestoreTurn {
       return leave_target(part, target_failure(part, why));
     const VolumeReport* report = facts_.reports.of(AgentId(part.to));
     if (report == nullptr) return save();
-    if (!can_stage(part) || has_switched(part) ||
-        std::ranges::count(report->staged, part.number) > 0)
+    if (!can_stage() || has_switched(part) || std::ranges::count(report->staged, part.number) > 0)
       return std::nullopt;
     // The agent completes such a switch at its next start.
     if (const auto error = tried_of(part, TaskKind::activate).error;
@@ -121,7 +120,7 @@ class RestoreTurn {
     }
     for (const VolumeRecovery& part : parts_) {
       if (has_switched(part)) continue;
-      if (!can_stage(part)) return fetch(part, TaskKind::restore);
+      if (!can_stage()) return fetch(part, TaskKind::restore);
       // After other errors the target may still switch, so the restore must not end.
       const auto tried = tried_of(part, TaskKind::activate);
       const Errc code = tried.error ? tried.error->code : Errc::failed;
@@ -276,10 +275,8 @@ class RestoreTurn {
     if (has_timed_out_ && has_timed_out_(AgentId(agent))) return "agent " + agent + " is silent";
     return services::absence_of(state_, agent);
   }
-  bool can_stage(const VolumeRecovery& part) const {
-    return next_.step != RestoreStep::planned &&
-           facts_.reports.of(AgentId(part.to))->stages_restores;
-  }
+  // A stored restore without a step takes place in one task.
+  bool can_stage() const { return next_.step != RestoreStep::planned; }
   bool has_switched(const VolumeRecovery& part) const {
     return std::ranges::all_of(part.volumes, [&](const RecoveredVolume& one) {
       const VolumeCopy* copy = facts_.reports.find(AgentId(part.to), one.volume);

@@ -67,14 +67,14 @@ auto ranked_targets(const BackupFacts& facts, const VolumeRecovery& recovery) {
   named.erase("");
   const auto earlier =
       documents::volume_recoveries.find(facts.state, registry::key_of_recovery(recovery));
-  std::map<std::tuple<bool, bool, bool, bool>, std::set<AgentId>> ranks;
+  std::map<std::tuple<bool, bool, bool>, std::set<AgentId>> ranks;
   for (const auto& [id, agent] : facts.state.agents()) {
     if (!facts.can_serve(id) || id.value() == recovery.from) continue;
     const bool has_failed = std::ranges::count(earlier.or_empty().failed_targets, id.value()) > 0;
     const bool is_named = named.contains(id.value()) || named.contains(agent.hostname);
     const bool has_files = !recovery.volumes.empty() && !recovery.volumes.front().is_snapshot &&
                            recovery.volumes.front().backup.holder == id.value();
-    ranks[{has_failed, is_named, !facts.reports.of(id)->stages_restores, !has_files}].insert(id);
+    ranks[{has_failed, is_named, !has_files}].insert(id);
   }
   return ranks;
 }
@@ -132,8 +132,8 @@ std::string problem_of_target(const BackupFacts& facts, const VolumeRecovery& re
   const VolumeReport* report = facts.reports.of(agent);
   const bool renames = std::ranges::any_of(
       recovery.volumes, [](const RecoveredVolume& one) { return !one.origin.empty(); });
-  if (report == nullptr || (renames && !report->stages_restores))
-    return "agent " + agent.value() + " needs an upgrade";
+  if (report == nullptr || (renames && !report->stores_backups))
+    return "agent " + agent.value() + " does not report that it can restore volumes";
   std::uint64_t needed = bytes_to_restore(recovery);
   if (!report->free_bytes || needed == 0) return {};
   for (const auto& other : registry::recoveries_on(facts.state, agent)) {

@@ -21,13 +21,11 @@ bool can_restore_now(const BackupFacts& facts, const StoredVolumeBackup& backup)
          (backup.holder.empty() || facts.can_serve(AgentId(backup.holder)));
 }
 
-// S3 has checked an archive when it was written. An earlier holder cannot say more than that it has
-// stored the backup.
+// S3 has checked an archive when it was written.
 bool is_vouched_for(const BackupFacts& facts, const VolumeBackupHistory& history,
                     const StoredVolumeBackup& backup) {
   if (!can_restore_now(facts, backup)) return false;
-  if (backup.holder.empty() || !facts.reports.of(AgentId(backup.holder))->stages_restores)
-    return true;
+  if (backup.holder.empty()) return true;
   const HeldBackups::One* found = facts.reported(history, backup);
   return found != nullptr && found->state == VolumeBackupState::sound;
 }

@@ -322,12 +322,6 @@ bool VolumeBackupScheduler::remove_expired(const BackupFacts& facts, const std::
   }
   admin::VolumeBackupPart part{
       .volume = history.volume, .identity = history.identity, .backup = *found};
-  using Kind = admin::VolumeBackupTask::Kind;
-  const bool prunes = !holder.empty() && !facts.reports.of(holder)->lists_backups;
-  if (prunes) {
-    for (const StoredVolumeBackup& one : history.backups) part.kept.push_back(one.number);
-    part.backup.number = last_to_prune(history, facts, holder);
-  }
   const auto done = [this, key, volume = history.volume,
                      backup = *found](const Result<TaskRuns::Records>& result) {
     if (!result)
@@ -344,7 +338,7 @@ bool VolumeBackupScheduler::remove_expired(const BackupFacts& facts, const std::
       note_removal(next, backup, result ? "" : problem_text(result.error()), is_refused);
     });
   };
-  runs_.start({.kind = prunes ? Kind::prune : Kind::remove,
+  runs_.start({.kind = admin::VolumeBackupTask::Kind::remove,
                .agent = {holder, {}},
                .parts = {std::move(part)}},
               {history.volume}, done);

@@ -57,16 +57,6 @@ std::string port_in_version(const ServiceRecord& service, std::uint32_t number, 
   return same == own.end() ? route.port : same->port;
 }
 
-// An ingress that does not ask for `routes` serves only the first, and ignores newer settings. It
-// must not publish what these protect.
-bool suits_older_ingress(std::vector<ExposeSettings> routes) {
-  for (std::size_t i = 0; i < routes.size(); ++i) {
-    routes[i].share_with.clear();
-    if (!is_basic_route(routes[i]) || (i > 0 && !routes[i].auth.empty())) return false;
-  }
-  return !routes.empty();
-}
-
 registry::Digest digest_of(const wire::InstanceRows& instances) {
   registry::RowHash hash(registry::RowKind::task);
   for (const wire::ExposedService& one : instances.exposed) hash.add(wire::to_json(one));
@@ -119,7 +109,6 @@ class Lister {
         parts_(request.parts),
         addressed_(request.addressed),
         exposed_only_(request.exposed),
-        all_routes_(request.routes),
         has_details_(request.changes),
         rights_(rights),
         writer_(earlier, list_.rows.rows) {}
@@ -207,12 +196,9 @@ class Lister {
       for (const JobRecord* job : jobs_of_group(state_, service.name)) take(*job);
       if (!rights_.allows(Right::view, registry::object_of(state_.tables(), service))) continue;
       const std::vector<ExposeSettings> routes = ingress_routes(service);
-      if (!all_routes_ && !suits_older_ingress(routes)) continue;
-      for (std::uint32_t i = 0; i < (all_routes_ ? routes.size() : 1); ++i) {
-        wire::ExposedService route{.service = service.name,
-                                   .expose = routes[i],
-                                   .index = i,
-                                   .owner = all_routes_ ? owner : ""};
+      for (std::uint32_t i = 0; i < routes.size(); ++i) {
+        wire::ExposedService route{
+            .service = service.name, .expose = routes[i], .index = i, .owner = owner};
         if (!split_off_lost_hosts(route, lost)) continue;
         add_targets(service, route);
         route.is_fenced = registry::is_fenced(state_.tables(), service.name);
@@ -232,7 +218,7 @@ class Lister {
       if (winner == lost.end()) {
         is_served = true;
         if (!hosts.empty()) route.expose.hosts.push_back(hosts[i]);
-      } else if (all_routes_) {
+      } else {
         wire::ExposedService& refused = list_.rows.exposed.emplace_back(route);
         if (!hosts.empty()) refused.expose.hosts = {hosts[i]};
         const bool is_visible = rights_.allows(
@@ -254,7 +240,6 @@ class Lister {
       add(service.name, *job);
       for (std::size_t i = first; i < rows.size(); ++i) expose_port(rows[i].ports, port);
     }
-    if (!all_routes_) return;
     for (const wire::InstanceRow& row : std::exchange(rows, {})) {
       for (const wire::InstancePort& port : row.ports) {
         if (row.is_ready && port.is_exposed) route.targets.push_back({row.address, port.port});
@@ -355,7 +340,6 @@ class Lister {
   const std::uint32_t parts_;
   const bool addressed_;
   const bool exposed_only_;
-  const bool all_routes_;
   const bool has_details_;
   std::map<std::string_view, std::vector<const JobRecord*>> services_;
   const registry::CallerRights& rights_;

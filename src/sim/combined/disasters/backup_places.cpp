@@ -194,8 +194,7 @@ Result<void> BackupPlaces::perform(const Run& run) {
       if (const auto found = find(task.parts.front()); found != backups_.end())
         backups_.erase(found);
       break;
-    case Task::Kind::restore:
-    case Task::Kind::prune: scene_.violated("the leader takes an agent for one of version 1.0");
+    case Task::Kind::restore: scene_.violated("the leader restores without staging");
   }
   return {};
 }
@@ -329,7 +328,7 @@ Result<void> BackupPlaces::check_room(const AgentId& agent, std::uint64_t copies
 
 void BackupPlaces::complete(const AgentId& agent, VolumeReport& sent) {
   const Disk& disk = disks_[agent];
-  sent.stores_backups = sent.lists_backups = sent.stages_restores = true;
+  sent.stores_backups = true;
   sent.free_bytes = (disk.copies_max - std::min(disk.copies_max, used_on(agent))) * bytes_of_copy;
   for (const auto& [number, files] : disk.staged) sent.staged.push_back(number);
   for (const Backup& one : backups_) {

@@ -142,8 +142,6 @@ TEST_CASE("the core refuses the tasks and requests of modules", "[agentlib][modu
   CHECK(refusal_of(world.ask(wire::ReadImageBlob{})) == lacks("images"));
   CHECK(refusal_of(world.ask(wire::StartVolumeOperation{})) == lacks("volumes", self));
   CHECK(refusal_of(world.ask(wire::ChangeVolume{})) == lacks("volumes", self));
-  CHECK(refusal_of(world.ask(wire::StartExec{.kind = wire::ExecKind::read_volume})) ==
-        lacks("volumes", self));
   CHECK(refusal_of(world.ask(wire::GetNames{})) == lacks("network"));
 }
 

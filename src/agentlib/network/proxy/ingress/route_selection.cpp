@@ -25,26 +25,15 @@ std::string problem_of_tcp_route(const IngressService& route, const IngressPlace
   return is_new ? "" : place + "which belongs to service " + owner->second;
 }
 
-// Older masters accept expensive hashes. The route's other users can still log in.
+// A stored route may have expensive hashes. The route's other users can still log in.
 bool drop_expensive_users(ExposeSettings& route) {
   const auto is_expensive = [](const auto& user) { return !password_cost(user.second); };
   return !std::ranges::all_of(route.auth, is_expensive) &&
          std::erase_if(route.auth, is_expensive) > 0;
 }
 
-// Older masters send instances instead of the targets of each route.
-std::map<std::string, std::vector<Target>> targets_in_rows(const wire::InstanceRows& instances) {
-  std::map<std::string, std::vector<Target>> targets;
-  for (const wire::InstanceRow& row : instances.rows) {
-    for (const wire::InstancePort& port : row.ports) {
-      if (row.is_ready && port.is_exposed)
-        targets[row.service].push_back({.address = row.address, .port = port.port});
-    }
-  }
-  return targets;
-}
-
-IngressService route_with_targets(const wire::ExposedService& one, std::vector<Target> targets) {
+IngressService route_with_targets(const wire::ExposedService& one) {
+  std::vector<Target> targets;
   for (const wire::RouteTarget& target : one.targets)
     targets.push_back({.address = target.address, .port = target.port});
   std::erase_if(targets, [](const Target& target) { return !is_address(target.address); });
@@ -67,7 +56,6 @@ std::vector<Endpoint> fixed_listeners(const IngressPlaces& places) {
 }
 
 IngressServices choose_services(const wire::InstanceRows& instances, const IngressPlaces& places) {
-  auto targets = targets_in_rows(instances);
   IngressServices result;
   const auto refuse = [&](const std::string& service, const std::string& why) {
     std::string& all = result.refused[service];
@@ -85,7 +73,7 @@ IngressServices choose_services(const wire::InstanceRows& instances, const Ingre
       if (is_in_group) refuse(one.service, problem);
       continue;
     }
-    IngressService route = route_with_targets(one, targets[one.service]);
+    IngressService route = route_with_targets(one);
     if (is_in_group) {
       present.insert(route.name);
       if (drop_expensive_users(route.expose)) refuse(route.name, problem_of(one.expose));

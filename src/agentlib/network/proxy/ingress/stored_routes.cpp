@@ -18,7 +18,7 @@ constexpr const char* stored_routes_file = "routes";
 }  // namespace
 
 Result<void> StoredRoutes::store(const wire::InstanceRows& instances) {
-  wire::InstanceRows routes{.rows = instances.rows, .exposed = instances.exposed};
+  wire::InstanceRows routes{.exposed = instances.exposed};
   if (!written_) written_ = load();  // A restart on a full disk must not lose them.
   if (routes == written_) return {};
   written_.reset();
