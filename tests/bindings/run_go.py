@@ -28,7 +28,8 @@ Libs: -lcluster
 Cflags: -I"{pathlib.Path(source).resolve()}/include"
 """)
 environment = {**os.environ, "PKG_CONFIG_PATH": str(package_config), "CGO_ENABLED": "1",
-               "GOTOOLCHAIN": "local", "GOPROXY": "off", "GOFLAGS": "-mod=readonly",
+               "GOTOOLCHAIN": "local", "GOPROXY": "off",
+               "GOFLAGS": "-mod=readonly " + os.environ.get("CLUSTER_GOFLAGS", ""),
                # Its examples' test calls it, too.
                "PATH": os.path.dirname(go) + ":" + os.environ["PATH"]}
 # Go takes what it compiled before while these are the same, whatever pkg-config and the header say by now.

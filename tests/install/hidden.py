@@ -56,7 +56,7 @@ def use_compiler_cache() -> None:
 
 def run_hidden():
     if SCRATCH in os.environ:
-        unittest.main(argv=sys.argv[:1], verbosity=2)
+        unittest.main(argv=[sys.argv[0], *sys.argv[4:]], verbosity=2)
     # Mounts below this folder exist only in the namespace, so removing the folder affects nothing
     # else.
     # Some users' paths contain spaces.

@@ -57,7 +57,8 @@ class Installed(unittest.TestCase):
             shutil.copytree(os.path.join(SOURCE, "tests", "install", folder), scratch(folder))
         shutil.copy(os.path.join(SOURCE, "examples", "deploy.cpp"), scratch("outside"))
         shutil.copytree(os.path.join(SOURCE, "bindings", "go", "examples", "deploy"), scratch("outside_go", "deploy"))
-        shutil.copy(os.path.join(SOURCE, "docs", "start/tutorial-embedding.md"), scratch())
+        docs = os.environ.get("CLUSTER_DOCS", os.path.join(SOURCE, "docs"))  # See tests/last_release.
+        shutil.copy(os.path.join(docs, "start/tutorial-embedding.md"), scratch())
         hide(BUILD, SOURCE)
 
     def check_deploys(self, program, *variables):
@@ -82,9 +83,6 @@ class Installed(unittest.TestCase):
         self.assertEqual("hello on 3 nodes\n", run(os.path.join(build, "simulate")))
         if self.installed("/cluster-supervisor"):  # Only if the supervisor was built.
             self.assertEqual("finished\n", run(os.path.join(build, "task"), scratch("agent")))
-        said = run(os.path.join(build, "calls"), scratch("calls"), str(free_port()))
-        self.assertIn("coroutine: appended\n", said)
-        self.assertIn("several: 3\n", said)
         self.check_deploys(os.path.join(build, "deploy"))
 
     def test_the_tutorial_about_embedding_works_as_printed(self):

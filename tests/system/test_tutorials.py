@@ -14,8 +14,9 @@ from harness import HAS_ADAPTERS, PROGRAM, SLOWNESS, kill_all, processes_of, pro
 from namespaces import INSIDE, command, run_in_namespaces, why_not
 from tutorial_pages import compare, follow, steps_of
 
-DOCS = Path(__file__).resolve().parents[2] / "docs"
-sys.path.insert(0, str(DOCS.parent / "tools/acceptance.d"))
+ROOT = Path(__file__).resolve().parents[2]
+DOCS = Path(os.environ.get("CLUSTER_DOCS", ROOT / "docs"))  # See tests/last_release.
+sys.path.insert(0, str(ROOT / "tools/acceptance.d"))
 
 from bare_machines import Network  # noqa: E402
 from manual_setup import Reader  # noqa: E402

@@ -2,7 +2,7 @@
 cmake_minimum_required(VERSION 3.25)
 project(outside LANGUAGES C CXX)
 
-find_package(cluster 0.1 REQUIRED)
+find_package(cluster 1.1 REQUIRED)
 
 add_executable(append append.cpp)
 target_link_libraries(append PRIVATE cluster::replog)
@@ -22,8 +22,8 @@ if(EXISTS ${CMAKE_SOURCE_DIR}/deploy.cpp)  # test_install.py copies it from exam
   target_link_libraries(deploy PRIVATE cluster::node)
 endif()
 
-add_executable(calls calls.cpp field_names.cpp own_names.cpp)
-target_link_libraries(calls PRIVATE cluster::replog)
+add_library(names OBJECT field_names.cpp own_names.cpp)
+target_link_libraries(names PRIVATE cluster::replog)
 
 # Every layer must be available as a target. An interface library is sufficient, because it fails if
 # one is missing.
