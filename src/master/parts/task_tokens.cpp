@@ -17,7 +17,7 @@ Result<void> send_task_token(Timestamp at, const Parts& parts, const TaskRecord&
   const SessionId id = parts.agents.session_of(task.agent);
   Session* session = parts.sessions.find(id);
   if (session == nullptr) return {};
-  // An agent that was downgraded would close the session.
+  // An agent with a launcher of its own may support no identities.
   if (!unmet_need({"identity"}, parts.agents.features(task.agent)).empty()) return {};
   if (!parts.options.secrets)
     return Error{Errc::unsupported,

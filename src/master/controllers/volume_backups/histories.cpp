@@ -333,7 +333,8 @@ Result<AgentId> choose_holder(const BackupFacts& facts, const LiveVolume& volume
       wanted.empty()
           ? "no other agent of this version is in service with the feature \"volumes\"; add one, "
             "or back up to S3"
-          : "agent " + wanted + " is not connected, needs an upgrade, or has the volume itself"};
+          : "agent " + wanted +
+                " is not connected, lacks cluster::node_volumes, or has the volume itself"};
 }
 
 }  // namespace cluster::protection

@@ -177,8 +177,7 @@ Result<void> check_restore_obstacles(const services::EvacuationFacts& cluster,
           .as(Errc::failed);
     }
     if (!facts.can_serve(AgentId(part.to)))
-      return Error{Errc::unsupported,
-                   "agent " + part.to + " needs an upgrade, or cluster::node_volumes"};
+      return Error{Errc::unsupported, "agent " + part.to + " needs cluster::node_volumes"};
     if (const std::string why = problem_of_target(facts, part, AgentId(part.to)); !why.empty())
       return no_target_error(part, why, part.to);
   }

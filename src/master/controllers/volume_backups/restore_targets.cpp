@@ -119,8 +119,9 @@ Result<AgentId> choose_restore_target(const services::EvacuationFacts& cluster,
                      : "agent " + found.occupied.front() + " has another volume of the same name";
   }
   if (unfit.empty() && unsuitable.empty())
-    unsuitable = wanted.empty() ? "no other agent is in service"
-                                : "agent " + wanted + " is not connected, or needs an upgrade";
+    unsuitable = wanted.empty()
+                     ? "no other agent is in service"
+                     : "agent " + wanted + " is not connected, or lacks cluster::node_volumes";
   return no_target_error(recovery,
                          unfit + (unfit.empty() || unsuitable.empty() ? "" : ", and ") + unsuitable,
                          unfit_agent);

@@ -82,8 +82,8 @@ bool VolumeBackupScheduler::back_up(const BackupFacts& facts, master::Core& core
   Result<AgentId> holder =
       backs_up_to_s3(policy) ? AgentId() : choose_holder(facts, live, present, retry.failed);
   if (!facts.can_serve(live.agent))
-    holder = Error{Errc::unsupported,
-                   "agent " + live.agent.value() + " needs an upgrade, or cluster::node_volumes"};
+    holder =
+        Error{Errc::unsupported, "agent " + live.agent.value() + " needs cluster::node_volumes"};
   if (!holder) {
     wait_until(now + policy.every);
     return update(live.name, live.key(), [&](History& next) {

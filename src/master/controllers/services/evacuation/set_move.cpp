@@ -128,7 +128,7 @@ class SetMove final : private admin::MoveOwner {
     }
     std::string obstacle = forgotten ? surveyed_->obstacle : forgotten.error().context;
     if (!absence_of(facts_.state, round_.from.value()).empty() || !facts_.has_reported(round_.from))
-      obstacle = "its agent is not connected, or needs an upgrade";
+      obstacle = "its agent is not connected";
     if (obstacle.empty()) return choose_target();
     set_.problem = std::move(obstacle);
     set_.demand = {.services = set_.demand.services};  // No new machine would help.

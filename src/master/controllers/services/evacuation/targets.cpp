@@ -139,8 +139,7 @@ SetTarget find_set_target(const EvacuationFacts& facts, const VolumeUsers& users
     const std::string unsuitable = "agent " + id.value() + " does not suit, because ";
     if (!missing || !facts.has_reported(id)) {
       if (!result.occupied.empty()) continue;
-      result.problem = unsuitable + (missing ? "it is not connected, or needs an upgrade"
-                                             : missing.error().context);
+      result.problem = unsuitable + (missing ? "it is not connected" : missing.error().context);
     } else if (is_occupied(facts, planned, set, id)) {
       result.occupied.push_back(id.value());
       result.problem = unsuitable +

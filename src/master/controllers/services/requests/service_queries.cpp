@@ -39,7 +39,7 @@ std::map<std::string, std::string> leaving_volumes(const View& view, bool may_na
     if (record->sets.empty() && registry::moves_volume_sets(&agent) &&
         !view.live.volumes.contains(id))
       found[id.value()] =
-          "its volumes are unknown; start or upgrade it, declare it gone, or drain with --force";
+          "its volumes are unknown; start it, declare it gone, or drain with --force";
     for (const VolumeSet& set : record->sets) {
       if (found.contains(id.value()) && set.problem.empty()) continue;
       found[id.value()] = may_name ? progress_of(set) : "volumes have yet to move";
