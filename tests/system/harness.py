@@ -278,6 +278,15 @@ class Terminal:
                 raise AssertionError(f"ended without {pattern!r}: {self.output!r}") from None
         return self.output
 
+    def interrupt_a_program(self) -> None:
+        """Starts a program in the terminal's shell, ends it with Ctrl-C, and waits for the next prompt."""
+        # A shell may lose a signal while it starts a program, so the program answers first.
+        self.type("sed 's/x/ans''wered/'\nx\n")
+        self.read_until("answered")
+        self.type("\x03")
+        # Ctrl-C discards earlier input, and its echo may come after the prompt.
+        self.read_until(r"(?s)answered.*[#$] ")
+
     def wait(self):
         code = self.process.wait(20 * SLOWNESS)
         os.close(self.file)

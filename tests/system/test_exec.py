@@ -88,11 +88,7 @@ class ExecTest(ClusterTest):
         terminal.resize(41, 101)
         terminal.type("while test \"$(stty size)\" != '41 101'; do sleep 0.1; done; echo re''sized\n")
         terminal.read_until("resized")
-        # The shell loses a signal that arrives while it starts a command.
-        terminal.type("sh -c 'echo sl''eeping; exec sleep 1000'\n")
-        terminal.read_until("sleeping")
-        terminal.type("\x03")
-        terminal.read_until(r"\^C\s*[#$] $")  # It also discards what was typed before.
+        terminal.interrupt_a_program()
         terminal.type("echo in''terrupted; exit 5\n")
         terminal.read_until("interrupted")
         self.assertEqual(terminal.wait(), 5)
