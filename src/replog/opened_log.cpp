@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "formats/log_directory/unrecorded_replica.hpp"
 #include "replog/founding.hpp"
 #include "replog/hosting/member_options.hpp"
 #include "replog/journal/stores.hpp"
@@ -31,23 +32,19 @@ Result<DriverSnapshots> recover_snapshots(runtime::Host& host, const LogOptions&
   return recover_state(options, identity, log, recovered, *std::move(files));
 }
 
-// Gives a directory of release 1.0 its record, and notes a change of the state's kind.
+// Stores a missing record, and notes a change of the state's kind.
 Result<void> update_record(Store& store, const LogOptions& options, Recovered& recovered) {
   Configuration& members = recovered.configuration;
   if (members.is_empty()) return {};
-  ReplicaRecord record = members.record();
-  if (!record.exists()) {
-    auto has_data = check_not_witness(options.directory, store, recovered, has_state(options));
-    if (!has_data && has_data.error().code != Errc::invalid_argument) return has_data;
-    record.was_witness = !has_data;
-  }
+  auto record = record_at_open(options.directory, store, recovered, has_state(options));
+  if (!record) return std::move(record).error();
   // A start without the state does not make the entries complete.
   const auto home = has_state(options) ? Result<StateHome>(state_home_of(options))
                                        : state_home_of(options.directory, store, recovered);
   if (!home) return home.error();
-  record.state = *home;
-  if (record == members.record()) return {};
-  members = members.with_record(record);
+  record->state = *home;
+  if (*record == members.record()) return {};
+  members = members.with_record(*record);
   return store.commit({SetConfiguration{members}});
 }
 

@@ -12,6 +12,7 @@
 
 #include "base/bytes/crc32c.hpp"
 #include "base/check.hpp"
+#include "formats/log_directory/unvouched_backup.hpp"
 #include "replog/recovery/backup.hpp"
 #include "tests/snapshot_text.hpp"
 

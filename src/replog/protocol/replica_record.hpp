@@ -11,7 +11,7 @@ namespace cluster::replog {
 
 // Tells apart logs of one name. Of two logs that meet, the one with the higher id is the second.
 struct FoundingId {
-  std::uint64_t value = 0;  // 0: release 1.0 founded the log, or the replica has not been told.
+  std::uint64_t value = 0;  // 0: the log was founded without one, or the replica has not been told.
 
   static FoundingId at(WallTime time, std::uint64_t random) {
     const auto since = std::chrono::floor<std::chrono::milliseconds>(time.time_since_epoch());
@@ -29,7 +29,7 @@ struct FoundingId {
 
 // The values of both enumerations are stored: never renumber them.
 enum class StateHome : std::uint8_t {
-  unrecorded = 0,  // Release 1.0 has stored the members.
+  unrecorded = 0,  // See src/formats/log_directory.
   none = 1,        // The log has no state: its kept entries are all its data.
   snapshots = 2,
   elsewhere = 3,  // The truncated entries are in a `DurableState`.

@@ -124,10 +124,6 @@ class BackupReader {
   std::uint32_t checksum_before_ = 0;  // The same without the last body.
 };
 
-// Fails with `corrupt` if a backup with this number of entries was made of a replica without the
-// data, as far as that can be told.
-Result<void> check_has_data(const BackupHead&, std::uint64_t entries);
-
 // Reads a backup to its end, checks it with `check_has_data`, and returns its head.
 struct CheckedBackup {
   BackupHead head;

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "formats/log_directory/unvouched_backup.hpp"
 #include "replog/recovery/revision_floor.hpp"
 #include "replog/recovery/successor_round.hpp"
 

@@ -63,6 +63,7 @@ Result<Settled> settle_rest(const Inspection&, Position first);
 // Returns the directory's entries from `first` on without settling them.
 Result<std::vector<LogEntry>> read_rest(const Inspection&, Position first);
 
+Error witness_error(const std::string& directory);
 // Fails with `invalid_argument` if the replica is a witness, or was one until its removal.
 // `has_state` means that the caller has opened its state, and checks that itself.
 Result<void> check_not_witness(const std::string& directory, const Store&, const Recovered&,

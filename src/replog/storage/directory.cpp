@@ -47,7 +47,7 @@ struct StoredPlace {
   std::uint64_t inode = 0;        // Inode of the directory that contains the file.
   std::int64_t born_seconds = 0;  // The directory's time of birth, as above.
   std::uint32_t born_nanoseconds = 0;
-  std::uint32_t subvolume = 0;  // 0: not on btrfs, or written by release 1.0.
+  std::uint32_t subvolume = 0;  // 0: not on btrfs, or `add_place` has yet to add it.
   std::uint64_t volume = 0;     // 0: the file system has no volumes.
 };
 
