@@ -92,7 +92,7 @@ struct LogEnvelope {
     resting @29 :Resting;
     hostBeat @30 :HostBeat;
     noSuchLog @31 :NoSuchLog;
-    # Has proposals among its items, which earlier versions must not take for plain data.
+    # Has proposals among its items.
     forwardProposals @32 :Forward;
     copy @37 :LogCopy;
   }
@@ -102,7 +102,7 @@ struct LogEnvelope {
   # Only for such logs: the position and the incarnations of the sender's configuration.
   membersSince @33 :UInt64;
   incarnations @34 :List(UInt64);
-  # The sender's protocol version; 0: release 1.0.
+  # The sender's protocol version. A member whose version is too low is refused.
   version @35 :UInt16;
   # The sender's wall clock, if it gives times to proposals.
   wallMs @36 :UInt64;

@@ -33,10 +33,10 @@ struct LogClientMessage {
     leaderPort @1 :UInt16;
     leads @2 :Bool;
     commandBytesMax @3 :UInt64;  # 0: the member takes no proposals.
-    version @4 :UInt32;  # 1: the member knows keys and queries.
-    oldMember @5 :UInt64;  # If not 0, this member runs release 1.0, so the log takes no keys.
+    version @4 :UInt32;  # A client leaves a member whose version is too low.
+    retiredOldMember @5 :UInt64;
     members @6 :List(Text);  # HOST:PORT of each member that has entries.
-    generation @7 :UInt64;  # Grows with each restore or recovery. 0: release 1.0.
+    generation @7 :UInt64;  # Grows with each restore or recovery.
   }
   struct Outcome {
     status @0 :UInt8;

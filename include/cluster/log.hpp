@@ -256,8 +256,8 @@ class Log {
   // Proposes under the caller's own key. A repetition with that key, from any process and also
   // after a crash, is not applied again and yields the first result, or `result_lost`. A key stays
   // for 10 minutes or 100,000 keys, whichever is longer, but for at most 4 million keys. Fails with
-  // `already_exists` if the key had another command, and with `unsupported` while a member runs
-  // release 1.0. A `DurableState` needs a `SessionStore`, or each commit stores all keys.
+  // `already_exists` if the key had another command. A `DurableState` needs a `SessionStore`, or
+  // each commit stores all keys.
   Op<Bytes> propose_once(std::string key, Bytes command, const CallOptions& options = default_call);
   // Yields what `ReplicatedState::answer_query` returns after a `read_barrier`. Fails with
   // `too_large` beyond `entry_size_max` for the request, or 16 MiB for the answer.

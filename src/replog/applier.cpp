@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "replog/driver/proposal_admission.hpp"
-
 namespace cluster::replog {
 namespace {
 
@@ -139,7 +137,6 @@ bool Applier::has_backlog() const {
 
 void Applier::run() {
   if (!is_idle()) return;
-  if (transient() != nullptr) threads_.calls().allow_store(!find_old_member(runner_.core()));
   if (restore_) return begin_restore();
   if (!turns_.empty()) {
     Callback turn = std::move(turns_.front());

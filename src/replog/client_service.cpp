@@ -95,9 +95,6 @@ void ClientService::propose(SessionId session, std::uint64_t round, std::vector<
         entry->command.size() > proposals.command_bytes_max()) {
       return router_.refuse(session, {Errc::protocol, "a proposal is malformed or too large"});
     }
-    // The client has been sent a Welcome that says so, and ends the call in its next round.
-    if (entry->key && proposals.key_refusal())
-      return send(session, round, *proposals.key_refusal());
     subscribe(session, entry->session);
   }
   proposals.append(std::move(entries), lifeline_.guard([this, session, round](const Error& why) {
@@ -162,8 +159,6 @@ void ClientService::welcome(SessionId session) {
   const Leadership& leadership = driver_.status().leadership;
   ClientWelcome welcome{
       .leader = {}, .leads = leadership.is_self && !driver_.core().is_removed(), .log = log_};
-  welcome.version = log_client_version;
-  welcome.old_member = find_old_member(driver_.core());
   welcome.generation =
       1 + std::max(driver_.core().acceptor().promised(), ballot_of(leadership.term)).round /
               rounds_skipped;

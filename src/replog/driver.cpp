@@ -50,7 +50,6 @@ CoreOptions core_options(const LogOptions& options, const Identity& identity,
   core.clock_drift_permille_max = options.clock_drift_permille_max;
   core.has_state_machine = has_state(options);
   core.has_durable_state = durable_state(options) != nullptr;
-  core.offers_copies = core.has_durable_state;
   core.snapshot_chunk_bytes = limits.snapshot_chunk_bytes;
   core.may_rest = is_hosted;
   core.is_hosted = is_hosted;

@@ -127,7 +127,9 @@ class Driver final : private HostedReplica, private ActionHandler {
   // True if the background thread may be reading the store.
   bool uses_background() const { return scrubber_->is_reading(); }
   bool has_failed() const { return runner_.has_failed(); }
-  bool is_connected(NodeId peer) const { return ports_->is_connected(peer); }
+  bool is_connected(NodeId peer) const {
+    return ports_->is_connected(peer) && !ports_->outdated().contains(peer);
+  }
   Metrics metrics() const;
 
  private:

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "replog/protocol/outdated_member.hpp"
+
 namespace cluster::replog {
 namespace {
 
@@ -41,6 +43,16 @@ std::optional<Envelope> Authenticator::admit(const runtime::PeerIdentity& sender
   return *std::move(envelope);
 }
 
+bool Authenticator::check_version(const Envelope& envelope) {
+  if (envelope.version >= log_protocol_version_min) {
+    outdated_.erase(envelope.from);
+    return true;
+  }
+  if (outdated_.insert(envelope.from).second)
+    log_.error("refused a member", "why", outdated_member_refusal(to_field(envelope.from)));
+  return false;
+}
+
 OwnPorts::OwnPorts(runtime::Host& host, std::shared_ptr<Store> store,
                    const OwnPortsOptions& options, PortUser& user, const Logger& log)
     : user_(user),
@@ -63,7 +75,7 @@ bool OwnPorts::on_message(runtime::SessionId session, const runtime::PeerIdentit
     strays_ += 1;
     return false;
   }
-  user_.on_envelope(session, *std::move(envelope));
+  if (authenticator_.check_version(*envelope)) user_.on_envelope(session, *std::move(envelope));
   return true;
 }
 

@@ -36,6 +36,7 @@ class OwnPorts final : public Ports {
 
   Metrics metrics() const override;
   std::uint64_t garbage() const override { return authenticator_.refused() + strays_; }
+  const std::set<NodeId>& outdated() const override { return authenticator_.outdated(); }
 
  private:
   bool on_message(runtime::SessionId, const runtime::PeerIdentity& sender, const Bytes&);

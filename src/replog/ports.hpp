@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "base/metrics/metrics.hpp"
@@ -65,7 +66,8 @@ class Ports {
   virtual bool waits_for_space() const { return false; }  // A shared store takes no entries now.
 
   virtual Metrics metrics() const = 0;
-  virtual std::uint64_t garbage() const = 0;  // Number of messages that were refused.
+  virtual std::uint64_t garbage() const = 0;             // Number of messages that were refused.
+  virtual const std::set<NodeId>& outdated() const = 0;  // See `Authenticator`.
 };
 
 inline std::size_t bytes_of(const Change& change) {
@@ -102,10 +104,16 @@ class Authenticator {
   std::optional<Envelope> admit(const runtime::PeerIdentity& sender, const Bytes&);
   std::uint64_t refused() const { return refused_; }
 
+  // Returns false if an admitted message must be dropped because its sender's release is too old.
+  // Its session stays open, or the sender would connect again many times a second.
+  bool check_version(const Envelope&);
+  const std::set<NodeId>& outdated() const { return outdated_; }  // Their last message was dropped.
+
  private:
   Identity identity_;
   Logger log_;
   std::uint64_t refused_ = 0;
+  std::set<NodeId> outdated_;
 };
 
 }  // namespace cluster::replog

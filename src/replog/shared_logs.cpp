@@ -54,6 +54,7 @@ class SharedLogs::HostedLogPorts final : public Ports {
 
   Metrics metrics() const override { return {}; }  // `SharedLogs::metrics` lists what is shared.
   std::uint64_t garbage() const override { return 0; }
+  const std::set<NodeId>& outdated() const override { return logs_.authenticator_.outdated(); }
 
  private:
   NodeId host_of(NodeId peer) const {
@@ -203,6 +204,7 @@ bool SharedLogs::on_message(runtime::SessionId session, const runtime::PeerIdent
                             const Bytes& bytes) {
   auto envelope = authenticator_.admit(sender, bytes);
   if (!envelope) return false;
+  if (!authenticator_.check_version(*envelope)) return true;
   links_->answer_on(session, envelope->from);
   if (const auto* beat = std::get_if<HostBeat>(&envelope->message)) {
     on_beat(envelope->from, *beat);

@@ -1,7 +1,6 @@
-// Proposals beside wrong clocks, and beside a member that states the version of release 1.0.
+// Proposals beside wrong clocks, and a log beside a member whose release is too old.
 #include <chrono>
 
-#include "replog/client/client_proposals.hpp"
 #include "sim/proposals/proposal_hosts.hpp"
 #include "tests/catch.hpp"
 
@@ -13,15 +12,8 @@ namespace {
 
 // The first member leads.
 struct TimedMembers {
-  explicit TimedMembers(Duration leader_error = {}, bool is_last_old = false)
-      : has_old(is_last_old) {
+  explicit TimedMembers(Duration leader_error = {}) {
     hosts.attach(cluster);
-    cluster.network().rewrite_log_message = [this](ProcessId from, Bytes& bytes) {
-      if (!has_old || from != ProcessId(3)) return;
-      replog::Envelope envelope = replog::decode_envelope(bytes).value();
-      envelope.version = 0;
-      bytes = encode(envelope);
-    };
     for (LogMember& member : cluster.members()) member.process.wall_offset = today;
     cluster.member(0).process.wall_offset += leader_error;
     cluster.start_all();
@@ -33,11 +25,9 @@ struct TimedMembers {
 
   void run(Duration time) { REQUIRE(cluster.step_until(cluster.world().now() + time)); }
   replog::Proposals& at(std::size_t i) { return cluster.member(i).driver->proposals(); }
-  template <class Route>
-  Errc propose(Route& route, ByteView key = "") {
+  Errc propose(replog::Proposals& route) {
     std::vector<replog::ProposeCall> calls;
     calls.push_back({.command = Bytes(std::to_string(++commands)), .promise = Promise<Bytes>()});
-    if (!key.empty()) calls[0].key = replog::make_command_key(key, "").value();
     Op<Bytes> op = calls[0].promise.op();
     route.propose(std::move(calls));
     cluster.step_until(cluster.world().now() + 30s, [&] { return op.is_done(); });
@@ -46,15 +36,8 @@ struct TimedMembers {
     return result ? Errc::ok : result.error().code;
   }
   WallTime last_time() { return hosts.history().last().time; }
-  char table_format() {
-    return replog::decode_checkpoint(hosts.checkpoint_of(cluster.member(0)))
-        .value()
-        .sessions.view()
-        .at(0);
-  }
 
   static constexpr Duration today = 24h * 365 * 50;
-  bool has_old;
   int commands = 0;
   ProposalHosts hosts{{.is_durable = true, .has_session_store = true}};
   LogCluster cluster{{.has_state_machine = true, .has_entry_times = true, .tenant = &hosts}};
@@ -84,28 +67,51 @@ TEST_CASE("entry times stand still when all clocks are set back", "[sim][entry-t
   CHECK(all.last_time() == before);
 }
 
-TEST_CASE("keys, times and stores wait for the last member's upgrade", "[sim][entry-times]") {
-  TimedMembers all({}, true);
-  replog::ClientKnowledge known{
-      {.cluster = ClusterUid(7), .members = {all.cluster.member(0).peer.endpoint}}};
-  replog::ClientProposals client(all.cluster.add_process({.id = ProcessId(101)}), known);
+TEST_CASE("a member older than 1.1.0 is named, and counts only after its upgrade", "[sim][log]") {
+  bool is_old = false;
+  LogCluster cluster{{.has_hosts = GENERATE(false, true)}};
+  cluster.network().rewrite_log_message = [&](ProcessId from, Bytes& bytes) {
+    if (!is_old || from != ProcessId(3)) return;
+    replog::Envelope envelope = replog::decode_envelope(bytes).value();
+    envelope.version = 0;
+    bytes = encode(envelope);
+  };
+  LogMember& first = cluster.member(0);
+  const auto run = [&](Duration time) {
+    REQUIRE(cluster.step_until(cluster.world().now() + time));
+  };
+  const auto restart_third = [&](bool as_old) {
+    cluster.crash(cluster.member(2));
+    is_old = as_old;
+    cluster.start(cluster.member(2));
+    run(10s);
+  };
+  std::vector<std::string> chosen;
+  const auto append = [&](const std::string& text) {
+    cluster.append(first, text, 0,
+                   [&chosen, text](const Result<Position>& at) {
+                     if (at) chosen.push_back(text);
+                   },
+                   {.timeout = 5s});
+    run(10s);
+  };
+  cluster.start_all();
+  run(3s);
 
-  all.cluster.crash(all.cluster.member(1));
-  all.cluster.start(all.cluster.member(1));
-  CHECK(all.propose(all.at(1), "a") == Errc::unsupported);
-  CHECK(all.propose(all.at(0), "a") == Errc::unsupported);
-  CHECK(all.propose(client, "a") == Errc::unsupported);
-  CHECK(all.propose(client) == Errc::ok);
-  CHECK(all.last_time() == WallTime{});
-  CHECK(all.table_format() == 1);
+  restart_third(true);
+  append("with two");
+  CHECK(first.driver->is_connected(NodeId(2)));
+  CHECK_FALSE(first.driver->is_connected(NodeId(3)));
 
-  all.cluster.crash(all.cluster.member(2));
-  all.has_old = false;
-  all.cluster.start(all.cluster.member(2));
-  all.run(2s);
+  cluster.crash(cluster.member(1));
+  append("with the old one");
+  CHECK(cluster.leader() == nullptr);
+  CHECK(first.driver->status().health->reason ==
+        "it knows no leader; member 3 runs a release older than 1.1.0 and is refused: upgrade all "
+        "members to 1.1.0 first, or stop all members and upgrade them together");
 
-  CHECK(all.propose(all.at(1), "a") == Errc::ok);
-  CHECK(all.propose(client, "b") == Errc::ok);
-  CHECK(all.last_time() != WallTime{});
-  CHECK(all.table_format() == 3);
+  restart_third(false);
+  append("after the upgrade");
+  CHECK(first.driver->is_connected(NodeId(3)));
+  CHECK(chosen == std::vector<std::string>{"with two", "after the upgrade"});
 }

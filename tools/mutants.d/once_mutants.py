@@ -8,7 +8,6 @@ TABLE_TEST = ("session_table_test",)
 TABLE = "src/replog/sessions/session_table.cpp"
 KEYS = "src/replog/sessions/key_table.cpp"
 FORMATS = "src/replog/sessions/session_formats.cpp"
-ADMISSION = "src/replog/driver/proposal_admission.cpp"
 APPLIER = "src/replog/applier.cpp"
 
 MUTANTS = [
@@ -36,13 +35,8 @@ MUTANTS = [
      "std::max(time_ms_, proposal.time_ms)", "proposal.time_ms", (), SCENARIO),
     ("a leader trusts its own wall clock", "src/replog/sessions/entry_clock.cpp",
      "if (voter == self ||", "if (self ||", (), SCENARIO),
-    ("a member of 1.0 is sent times", ADMISSION,
-     "wants_time && !has_old_member", "wants_time", (), SCENARIO),
-    ("a member of 1.0 is sent keys",
-     [(ADMISSION, "has_old_member ? has_key", "has_old_member ? false"),
-      ("src/replog/sessions/proposer.cpp", "if (call.key) {", "if (false) {")], (), SCENARIO),
-    ("a member of 1.0 is offered a checkpoint without sessions", APPLIER,
-     "allow_store(!find_old_member(runner_.core()))", "allow_store(true)", (), SCENARIO),
+    ("a member that is too old counts", "src/replog/own_ports.cpp",
+     "envelope.version >= log_protocol_version_min", "true", (), SCENARIO),
     ("a query skips its barrier", "src/replog/driver/queries.cpp",
      "read_barrier(std::move(barrier), options);", "barrier.complete(Position(1));", (), SIMULATED),
     ("queries starve commands", APPLIER, "had_query_turn_ = true;", "", (), QUERY),

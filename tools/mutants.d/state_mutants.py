@@ -59,7 +59,7 @@ MUTANTS = [
     ("a member whose state is behind keeps the lead",
      "src/replog/protocol/core/core_state.cpp",
      "defers ? now : time_never", "time_never", (), CORE),
-    ("an earlier release is sent a snapshot's head",
+    ("a snapshot's head is sent at offset 0",
      "src/replog/protocol/message_write_codec.cpp",
      "is_head ? snapshot_head_offset", "is_head ? 0", (), CORE),
     ("a member that has missed becoming a witness never catches up",

@@ -23,7 +23,6 @@ void put(Wire::Builder to, const ClientWelcome& body) {
   welcome.setLeads(body.leads);
   welcome.setCommandBytesMax(body.command_bytes_max);
   welcome.setVersion(body.version);
-  welcome.setOldMember(body.old_member.value());
   auto members = welcome.initMembers(wire::list_size(body.members));
   for (unsigned i = 0; i < members.size(); ++i) members.set(i, wire::to_text(body.members[i]));
   welcome.setGeneration(body.generation);
@@ -126,7 +125,6 @@ ClientBody read_body(Decoding& decoding, Wire::Reader from) {
                            LogId(from.getLog()),
                            welcome.getCommandBytesMax(),
                            welcome.getVersion(),
-                           NodeId(welcome.getOldMember()),
                            std::move(members),
                            welcome.getGeneration()};
     }

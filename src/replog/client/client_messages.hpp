@@ -15,7 +15,7 @@
 
 namespace cluster::replog {
 
-// Members of version 1 take keys and queries. Release 1.0 has version 0.
+// A Welcome states it. A client leaves a member with a lower one.
 inline constexpr std::uint32_t log_client_version = 1;
 
 struct ClientHello {
@@ -28,10 +28,9 @@ struct ClientWelcome {
   bool leads = false;  // This member is the leader.
   LogId log{};
   std::uint64_t command_bytes_max = 0;  // 0: this member takes no proposals.
-  std::uint32_t version = 0;
-  NodeId old_member{};                 // It runs release 1.0, so the log takes no keys.
+  std::uint32_t version = log_client_version;
   std::vector<std::string> members{};  // The endpoints of all but witnesses.
-  std::uint64_t generation = 0;        // Grows with each restore or recovery; 0: not known.
+  std::uint64_t generation = 0;        // Grows with each restore or recovery.
   friend bool operator==(const ClientWelcome&, const ClientWelcome&) = default;
 };
 struct ClientAppend {  // The response is a Position.

@@ -33,13 +33,6 @@ void ClientProposals::on_response(std::uint64_t tag, ClientBody response) {
 
 void ClientProposals::on_left() { proposer_.on_gap(); }
 
-std::optional<Error> ClientProposals::key_refusal() const {
-  const ClientWelcome& welcome = link_.welcome();
-  if (welcome.version == 0) return keys_need_upgrade(to_string(link().member()));
-  if (welcome.old_member) return keys_need_upgrade(to_field(welcome.old_member));
-  return std::nullopt;
-}
-
 void ClientProposals::submit(std::vector<Bytes> entries, std::uint64_t round) {
   link_.send({round, ClientPropose{std::move(entries)}});
 }

@@ -2,7 +2,6 @@
 // time, which would fail the appends on it. Node thread only.
 #pragma once
 
-#include <optional>
 #include <vector>
 
 #include "replog/client/state_link.hpp"
@@ -27,7 +26,6 @@ class ClientProposals final : private StateLinkUser, private ProposalRoute {
 
   bool is_usable() const override { return link_.is_usable(); }
   std::size_t command_bytes_max() const override { return link_.welcome().command_bytes_max; }
-  std::optional<Error> key_refusal() const override;
   void submit(std::vector<Bytes> entries, std::uint64_t round) override;
   Error timeout_error() const override { return link_.timeout_error(); }
 

@@ -47,11 +47,7 @@ void ClientQueries::admit(StateQueryCall&& call) {
                           std::move(registration)});
 }
 
-void ClientQueries::on_welcome() {
-  if (link_.welcome().version != 0) return advance();
-  link_.lose({Errc::unsupported, to_string(link().member()) +
-                                     " runs release 1.0, which answers no queries; upgrade it"});
-}
+void ClientQueries::on_welcome() { advance(); }
 
 void ClientQueries::on_response(std::uint64_t tag, ClientBody response) {
   if (const auto* answer = std::get_if<QueryAnswer>(&response)) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "replog/protocol/outdated_member.hpp"
+
 namespace cluster::replog {
 namespace {
 
@@ -89,16 +91,14 @@ void MemberLink::on_close(runtime::SessionId session, const Error& why) {
 }
 
 void MemberLink::on_welcome(const ClientWelcome& welcome) {
-  // Earlier versions ignore the log in Hello.
-  if (welcome.log != options_.log.value_or(LogId{})) {
-    return lose({Errc::not_found, "the member is no LogHost: leave LogClientOptions::log empty"});
-  }
-  if (welcome.generation != 0 && welcome.generation < known_.generation) {
+  if (welcome.version < log_client_version)
+    return lose({Errc::unsupported, outdated_member_refusal(to_string(member_))});
+  if (welcome.generation < known_.generation) {
     return lose({Errc::wrong_cluster,
                  to_string(member_) + " has the log from before a recovery that this client has "
                                       "seen; remove that replica, or open a new client"});
   }
-  known_.generation = std::max(known_.generation, welcome.generation);
+  known_.generation = welcome.generation;
   if (welcome.leads && !welcome.members.empty()) known_.members = options_.members;
   for (const std::string& text : welcome.members) {
     if (const auto member = parse_endpoint(text)) remember(*member);

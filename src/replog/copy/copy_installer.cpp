@@ -112,7 +112,7 @@ void CopyInstaller::begin_stream(std::uint64_t estimated_bytes) {
   const DiskSpace disk = context_.shelf->files().space();
   const std::uint64_t spare = disk.spare(runner_.options().free_bytes_min);
   TransientSnapshots* transient = context_.applier.transient();
-  // Staging protects the old state, and spares a `restore` of release 1.0 a reader that fails.
+  // Staging protects the old state, and spares `restore` a reader that fails halfway.
   const bool needs_no_staging =
       estimated_bytes != 0 && context_.applier.applied_end() == Position(1);
   const bool fits_twice = estimated_bytes <= spare / 2 && !history_.cannot_stage;

@@ -74,7 +74,6 @@ void MemberMoves::attempt(Addition call) {
   const AddMember newcomer = call.newcomer;
   const CallOptions options = remaining(call.terms);
   auto next = [this, call = std::move(call)](Result<JoinToken> token) mutable {
-    if (token && token->id != call.newcomer.host) return withdraw(std::move(call), token->id);
     const bool is_final = token || runner_.refusal() ||
                           token.error().code == Errc::invalid_argument ||
                           token.error().code == Errc::already_exists;
@@ -82,16 +81,6 @@ void MemberMoves::attempt(Addition call) {
     retry(std::move(call), std::move(token).error());
   };
   commands_.add_member(newcomer, continue_with<JoinToken>(std::move(next)), options);
-}
-
-// A leader of an earlier version ignores the host and assigns the next id.
-void MemberMoves::withdraw(Addition call, NodeId wrong_id) {
-  auto next = [wrong_id, promise = std::move(call.promise)](const Result<Members>& left) mutable {
-    std::string why = "the leader's version does not know AddMember::host: upgrade its host";
-    if (!left) why += ", and remove member " + to_field(wrong_id);
-    promise.complete(Error{Errc::unsupported, why, left ? Outcome::not_applied : Outcome::maybe});
-  };
-  commands_.change_members({RemoveMember{wrong_id}}, continue_with<Members>(std::move(next)), {});
 }
 
 void MemberMoves::replace(NodeId from, NodeId to, Promise<Members> promise,

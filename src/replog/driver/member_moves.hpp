@@ -24,7 +24,6 @@ class MemberMoves {
   struct Replacement;
 
   void attempt(Addition);
-  void withdraw(Addition, NodeId wrong_id);
   void attempt(Replacement);
   void change(Replacement);
   template <class Call>

@@ -37,11 +37,6 @@ std::optional<Error> Proposals::refusal(std::string_view call) const {
                std::string(call) + " needs a ReplicatedState in LogOptions::state"};
 }
 
-std::optional<Error> Proposals::key_refusal() const {
-  const NodeId old = find_old_member(runner_.core());
-  return old ? std::optional(keys_need_upgrade(to_field(old))) : std::nullopt;
-}
-
 void Proposals::append(std::vector<Bytes> entries, std::function<void(const Error&)> on_failed) {
   Promise<std::vector<Position>> promise;
   promise.op().then([on_failed = std::move(on_failed)](Result<std::vector<Position>> appended) {
@@ -73,13 +68,9 @@ void Proposals::on_step_end() {
   if (observer_ == nullptr) return;
   const Position since = runner_.core().configuration().since();
   if (std::exchange(members_since_, since) != since) observer_->on_members_changed();
-  if (runner_.options().state == nullptr) return;
-  const NodeId old = find_old_member(runner_.core());
-  if (std::exchange(old_member_, old) != old) observer_->on_members_changed();
 }
 
 void Proposals::on_role_change() {
-  admission_.on_role_change();
   if (auto refused = refusal()) return fail(*refused);
   if (proposer_) proposer_->on_usable();
 }

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "replog/driver/open_appends.hpp"
-#include "replog/driver/proposal_admission.hpp"
+#include "replog/driver/proposal_times.hpp"
 #include "replog/sessions/proposer.hpp"
 
 namespace cluster::replog {
@@ -36,7 +36,6 @@ class Proposals final : private ProposalRoute {
 
   // For clients. `refusal` says why this replica reports no outcomes.
   std::optional<Error> refusal(std::string_view call = "propose") const;
-  std::optional<Error> key_refusal() const override;
   std::size_t command_bytes_max() const override { return runner_.options().entry_size_max; }
   void append(std::vector<Bytes> entries, std::function<void(const Error&)> on_failed);
   void observe(OutcomeObserver* observer) { observer_ = observer; }
@@ -44,7 +43,7 @@ class Proposals final : private ProposalRoute {
   bool awaits_outcomes() const;
   void on_outcomes(std::span<const ProposalOutcome>);
   void on_restored();
-  void on_envelope(const Envelope& envelope) { admission_.on_envelope(envelope); }
+  void on_envelope(const Envelope& envelope) { times_.on_envelope(envelope); }
   void on_step_end();
   void on_role_change();  // The leader or the members have changed.
   void fail(const Error&);
@@ -56,9 +55,8 @@ class Proposals final : private ProposalRoute {
 
   CoreRunner& runner_;
   OpenAppends& appends_;
-  ProposalAdmission admission_{runner_};
-  NodeId old_member_;                   // The observer was last told of this one.
-  Position members_since_;              // And of these members.
+  ProposalTimes times_{runner_};
+  Position members_since_;              // The observer was last told of these members.
   std::unique_ptr<Proposer> proposer_;  // Null until the first call.
   OutcomeObserver* observer_ = nullptr;
   runtime::Lifeline lifeline_;

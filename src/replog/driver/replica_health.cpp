@@ -4,12 +4,22 @@
 
 #include "replog/applier.hpp"
 #include "replog/driver/flow_control.hpp"
+#include "replog/protocol/outdated_member.hpp"
 
 namespace cluster::replog {
 namespace {
 
 // A member that was ready may fall behind by this many entries before it counts as lagging.
 constexpr std::uint64_t ready_lag_max = 4096;
+
+// Returns the refusal of a member that this replica may be waiting for, or an empty text.
+std::string outdated_member_note(const CoreRunner& runner) {
+  for (const NodeId id : runner.ports().outdated()) {
+    if (runner.core().is_forming() || runner.core().configuration().has(id))
+      return outdated_member_refusal(to_field(id));
+  }
+  return "";
+}
 
 }  // namespace
 
@@ -80,10 +90,15 @@ std::string ReplicaHealth::reason(Condition condition) const {
     case Condition::ready: return "";
     case Condition::failed:
       return "it has stopped for good: " + runner_.status().failure->message();
-    case Condition::forming: return runner_.core().why_forming();
+    case Condition::forming:
+      if (auto note = outdated_member_note(runner_); !note.empty())
+        return runner_.core().why_forming() + "; " + note;
+      return runner_.core().why_forming();
     case Condition::superseded:
     case Condition::removed: return runner_.core().removal().context;
     case Condition::leaderless:
+      if (auto note = outdated_member_note(runner_); !note.empty())
+        return "it knows no leader; " + note;
       if (runner_.core().priority() == 0) {
         return "it knows no leader, and its own priority is 0: a majority of the voters must be "
                "reachable, and one of them must have a higher priority";
@@ -109,6 +124,7 @@ std::string ReplicaHealth::reason(Condition condition) const {
 bool ReplicaHealth::update(const Applier* applier) {
   Condition now = condition(applier);
   if (now == Condition::forming && health_.reason != reason(now)) condition_.reset();
+  if (now == Condition::leaderless && !health_.reason.starts_with(reason(now))) condition_.reset();
   const bool has_same_note = copy_note_ == runner_.copy_note();
   const bool is_replacing = now == Condition::restoring || now == Condition::stateless ||
                             (now == Condition::lagging && runner_.core().is_fetching_snapshot());

@@ -354,8 +354,7 @@ Sender sender_of(const Envelope& envelope, std::uint64_t receiver_incarnation) {
   Sender sender{.id = envelope.from,
                 .incarnation = envelope.incarnation,
                 .members_since = envelope.members_since,
-                .version = envelope.version};
-  sender.lineage = envelope.lineage;
+                .lineage = envelope.lineage};
   if (!envelope.incarnations.empty()) sender.recognition = Sender::Recognition::no;
   for (std::uint64_t incarnation : envelope.incarnations) {
     if (incarnation == receiver_incarnation) sender.recognition = Sender::Recognition::yes;

@@ -83,13 +83,17 @@ struct Accepted {
   friend bool operator==(const Accepted&, const Accepted&) = default;
 };
 
+// Every envelope states its sender's version. A member with one below the minimum is refused.
+inline constexpr std::uint16_t log_protocol_version = 1;
+inline constexpr std::uint16_t log_protocol_version_min = 1;
+
 inline constexpr std::size_t member_label_size_max = 256;
 
 // A member announces this about itself: docs/PROTOCOL.md, "Profiles".
 struct MemberProfile {
   NodeId id{};
   std::uint64_t incarnation = 0;
-  std::uint16_t version = 0;
+  std::uint16_t version = log_protocol_version;
   std::uint32_t priority = 1;
   std::string label{};
   Endpoint address{};          // Its own entry of `LogOptions::addresses`, if it has one.
@@ -106,7 +110,7 @@ struct Heartbeat {
   bool wants_lease = false;
   // No heartbeats may follow until there is news: docs/PROTOCOL.md, "Resting".
   bool may_rest = false;
-  std::uint32_t profiles_digest = 0;      // Covers all profiles that it knows; 0: release 1.0.
+  std::uint32_t profiles_digest = 0;      // Covers all profiles that it knows.
   std::vector<MemberProfile> profiles{};  // All of them, if the receiver stated another digest.
   Position needed_from{};  // The first entry that some member still needs; none: not known.
   friend bool operator==(const Heartbeat&, const Heartbeat&) = default;
@@ -306,9 +310,6 @@ using Message =
 
 std::string_view name_of(const Message&);
 
-// Every envelope states it. Release 1.0 has version 0.
-inline constexpr std::uint16_t log_protocol_version = 1;
-
 // Says which log of its name a message belongs to: docs/PROTOCOL.md, "A second log".
 struct Lineage {
   FoundingId founding{};
@@ -326,7 +327,6 @@ struct Sender {
   enum class Recognition : std::uint8_t { unstated, no, yes };
   Recognition recognition = Recognition::unstated;
   Position members_since{};  // Position of that configuration.
-  std::uint16_t version = log_protocol_version;
   Lineage lineage{};
   friend auto operator<=>(const Sender&, const Sender&) = default;
 };

@@ -172,9 +172,6 @@ void Proposer::send_commands() {
       give_up(round_end_, command_too_large(size, limit));
     }
     const Call& call = calls_[round_end_ - first_];
-    if (call.key) {
-      if (auto refused = route_.key_refusal()) give_up(round_end_, *std::move(refused));
-    }
     entry.verb = call.verb;
     entry.key = call.key;
     entry.sequence = round_end_;

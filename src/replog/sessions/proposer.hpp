@@ -28,8 +28,7 @@ class ProposalRoute {
   virtual ~ProposalRoute() = default;
 
   virtual bool is_usable() const = 0;
-  virtual std::size_t command_bytes_max() const = 0;     // Only while it is usable.
-  virtual std::optional<Error> key_refusal() const = 0;  // Only while it is usable.
+  virtual std::size_t command_bytes_max() const = 0;  // Only while it is usable.
   // Appends the entries. If one of them may be lost, `on_failed(round)` or `on_gap` follows.
   virtual void submit(std::vector<Bytes> entries, std::uint64_t round) = 0;
   virtual Error timeout_error() const = 0;

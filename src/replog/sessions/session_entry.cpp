@@ -45,12 +45,6 @@ void write_command_key(const CommandKey& key, ByteWriter& out) {
 
 CommandKey read_command_key(ByteReader& in) { return {{in.fixed(), in.fixed()}, in.fixed()}; }
 
-Error keys_need_upgrade(const std::string& member) {
-  return {
-      Errc::unsupported,
-      "member " + member + " runs release 1.0; upgrade or remove it before you use propose_once"};
-}
-
 void write_session_entry(const SessionEntry& entry, ByteWriter& out) {
   write_entry_time(entry.time_ms, out);
   out.byte(
@@ -90,10 +84,6 @@ Result<SessionEntry> decode_session_entry(ByteView data) {
     return Error{Errc::corrupt, "a proposal is malformed, or was written by a newer version"};
   }
   return entry;
-}
-
-bool has_command_key(ByteView data) {
-  return (ByteReader(without_entry_time(data)).byte() & keyed_verb_flag) != 0;
 }
 
 void set_entry_time(Bytes& data, std::uint64_t time_ms) {

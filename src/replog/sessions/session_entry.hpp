@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <string>
 
 #include "base/bytes/byte_codec.hpp"
 #include "cluster/result.hpp"
@@ -37,7 +36,6 @@ struct CommandKey {
 Result<CommandKey> make_command_key(ByteView key, ByteView command);
 void write_command_key(const CommandKey&, ByteWriter&);
 CommandKey read_command_key(ByteReader&);
-Error keys_need_upgrade(const std::string& member);
 
 struct SessionEntry {
   SessionVerb verb = SessionVerb::open;
@@ -47,7 +45,6 @@ struct SessionEntry {
   std::uint64_t round = 0;     // Grows whenever the proposer sends its open commands again.
   std::uint64_t age_ms = 0;    // Age of the session on the proposer's monotonic clock.
   ByteView command{};
-  // Release 1.0 cannot read an entry with one of these.
   std::optional<CommandKey> key{};
   std::uint64_t time_ms = 0;  // The leader's wall clock; 0: none.
 
@@ -57,7 +54,6 @@ struct SessionEntry {
 void write_session_entry(const SessionEntry&, ByteWriter&);
 // The command refers to the end of `data`. Fails with `corrupt`.
 Result<SessionEntry> decode_session_entry(ByteView data);
-bool has_command_key(ByteView data);
 void set_entry_time(Bytes& data, std::uint64_t time_ms);  // Replaces an earlier time; 0 removes it.
 Error command_too_large(std::size_t size, std::size_t limit);
 

@@ -8,7 +8,7 @@
 namespace cluster::replog {
 namespace {
 
-constexpr std::uint8_t plain_table_format = 1;  // Release 1.0 reads only this one.
+constexpr std::uint8_t plain_table_format = 1;  // Compact, and without keys and times.
 constexpr std::uint8_t whole_table_format = 2;
 constexpr std::uint8_t table_head_format = 3;
 
@@ -35,17 +35,14 @@ Bytes SessionTable::encode() const {
   return Bytes(out.take());
 }
 
-Result<Bytes> SessionTable::save(SessionStore* store) {
-  if (store == nullptr || (is_unused() && !stored_)) {
-    stored_.reset();
-    return encode();
-  }
+Result<Bytes> SessionTable::save(SessionStore& store) {
+  if (is_unused() && !stored_) return Bytes{};
   if (!stored_) {
     // Records may be left from a state that was replaced, or from an earlier use of the store.
-    auto left = store->load_sessions();
+    auto left = store.load_sessions();
     if (!left) return std::move(left).error();
     for (const SessionRecord& record : *left) {
-      if (auto put = store->put_session(record.key.view(), ""); !put) return put.error();
+      if (auto put = store.put_session(record.key.view(), ""); !put) return put.error();
     }
     stored_ = Stored{};
     for (const auto& [id, session] : sessions_) stored_->changed.insert(id);
@@ -58,7 +55,7 @@ Result<Bytes> SessionTable::save(SessionStore* store) {
   write_head(head, records);
   for (const SessionRecord& record : records.take_changes()) {
     const ByteView value = record.value.empty() ? ByteView("") : record.value.view();
-    if (auto put = store->put_session(record.key.view(), value); !put) return put.error();
+    if (auto put = store.put_session(record.key.view(), value); !put) return put.error();
   }
   ByteWriter out;
   out.byte(table_head_format);

@@ -38,8 +38,8 @@ class SessionTable {
   // A table that was never used is encoded as no bytes.
   Bytes encode() const;
   // Puts what has changed into the store, and returns the few bytes that belong into the same
-  // transaction. Without a store it returns `encode()`. After an error the replica must stop.
-  Result<Bytes> save(SessionStore*);
+  // transaction. After an error the replica must stop.
+  Result<Bytes> save(SessionStore&);
   static Result<SessionTable> decode(ByteView, SessionLimits limits = {}, SessionStore* = nullptr);
   // Fails if `decode` needs a store and there is none.
   static Result<void> check_readable(ByteView, const SessionStore*);
@@ -48,8 +48,6 @@ class SessionTable {
   std::size_t sessions() const { return sessions_.size(); }
   std::size_t result_bytes() const { return result_bytes_ + keys_.result_bytes(); }
   std::size_t keys() const { return keys_.size(); }
-  bool is_plain() const { return keys() == 0 && time_ms_ == 0; }  // Release 1.0 can decode it.
-  bool is_in_store() const { return stored_.has_value(); }
   WallTime time() const { return WallTime(WallTime::duration(time_ms_)); }
 
  private:
@@ -82,6 +80,7 @@ class SessionTable {
   void note_change(std::uint64_t session);
 
   // Formats (session_formats.cpp).
+  bool is_plain() const { return keys() == 0 && time_ms_ == 0; }
   bool is_unused() const { return sessions_.empty() && clock_ms_ == 0 && is_plain(); }
   static void write_session(std::uint64_t id, const Session&, SessionRecords&);
   bool read_session(std::uint64_t id, SessionRecords&);

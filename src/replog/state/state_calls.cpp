@@ -102,8 +102,7 @@ Result<void> StateCalls::apply_to_state(LogEntry&& entry, OutcomeBatch* outcomes
 }
 
 Result<void> StateCalls::commit(const StatePlace& place) {
-  const bool leaves_store = sessions_.is_in_store() && !may_use_store();
-  if (durable_ == nullptr || (committed_.applied_end == place.end && !leaves_store)) return {};
+  if (durable_ == nullptr || committed_.applied_end == place.end) return {};
   note_call("put_session");
   auto saved = guarded_call([&] { return save_sessions(); });
   if (!saved) return state_error("store its sessions", saved.error());
@@ -252,7 +251,7 @@ void StateCalls::use_sessions(SessionTable table) {
 Result<Bytes> StateCalls::save_sessions() {
   if (SessionStore* store = session_store()) {
     SessionStoreWhileOpen guarded(*store, *this);
-    return sessions_.save(may_use_store() ? &guarded : nullptr);
+    return sessions_.save(guarded);
   }
   Bytes whole = sessions_.encode();
   inline_session_bytes_.store(whole.size(), std::memory_order_relaxed);

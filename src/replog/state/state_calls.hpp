@@ -83,8 +83,6 @@ class StateCalls {
   std::size_t keys() const { return key_count_; }
   // Returns the size of the session table in the last commit of a state without a `SessionStore`.
   std::size_t inline_session_bytes() const { return inline_session_bytes_; }
-  // A member of release 1.0 can restore only a checkpoint that contains its sessions.
-  void allow_store(bool is_allowed) { is_store_allowed_ = is_allowed; }
   std::uint64_t answers() const { return answers_; }
   bool is_entered() const { return entered_ != 0; }
   const char* running_call() const { return running_call_; }
@@ -106,7 +104,6 @@ class StateCalls {
   Result<void> restore_state(Position end, const SnapshotHead&, SnapshotReader&);
   void count_sessions();
   Result<Bytes> save_sessions();
-  bool may_use_store() const { return is_store_allowed_ || !sessions_.is_plain(); }
   SessionStore* session_store() const;
   void note_call(const char* name) { running_call_.store(name, std::memory_order_relaxed); }
   void note_applied(std::uint64_t bytes) {
@@ -141,7 +138,6 @@ class StateCalls {
   std::atomic<std::size_t> result_bytes_ = 0;
   std::atomic<std::size_t> key_count_ = 0;
   std::atomic<std::size_t> inline_session_bytes_ = 0;
-  std::atomic<bool> is_store_allowed_ = true;
 };
 
 }  // namespace cluster::replog

@@ -22,7 +22,8 @@ HeartbeatResponse heard(const Heartbeat& beat, bool rests, std::uint64_t chosen_
           .sequence = beat.sequence,
           .chosen_end = Position(chosen_end),
           .grants_lease = beat.wants_lease,
-          .rests = rests};
+          .rests = rests,
+          .profiles_digest = beat.profiles_digest};
 }
 
 void reach(Replica& member, NodeId other) {
@@ -61,7 +62,8 @@ Heartbeat last_beat(std::uint64_t sequence, bool may_rest) {
           .chosen_end = Position(1),
           .lead_at = Position(1),
           .sequence = sequence,
-          .may_rest = may_rest};
+          .may_rest = may_rest,
+          .profiles_digest = ProfileTable(sender(one), {}).digest()};
 }
 Replica follower_at_rest() {
   Replica member({.entries = {}}, resting());

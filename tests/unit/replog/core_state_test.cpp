@@ -32,17 +32,21 @@ struct DurableReplica : Replica {
 
 }  // namespace
 
-TEST_CASE("a snapshot is made on demand unless the log continues an existing one",
+TEST_CASE("a member offers a copy, or its snapshot while its state is behind that",
           "[replog][state]") {
   DurableReplica member;
+  const auto copy_from = [&](std::uint64_t end) {
+    return sends(two, CopyMessage{0, CopyOffered{Position(end), member.core.configuration()}});
+  };
   member.install(9);
+  CHECK(member.hear(two, Learn{Position(2)}).now == copy_from(9));
+  member.core.set_state_behind(true);
   CHECK(member.hear(two, Learn{Position(2)}).now == sends(two, member.snapshot(9)));
   member.hear(three, LearnResponse{{entry(9, ballot(1), "a")}, Position(10)});
 
   member.step([&](Effects& e) { member.core.on_base(Position(10), 65537, e); });
 
-  CHECK(member.hear(two, Learn{Position(2)}).now ==
-        std::vector<Action>{MakeSnapshot{Position(10)}});
+  CHECK(member.hear(two, Learn{Position(2)}).now == copy_from(10));
 }
 
 TEST_CASE("a member that has missed becoming a witness asks for a snapshot", "[replog][state]") {
@@ -57,8 +61,7 @@ TEST_CASE("a member that has missed becoming a witness asks for a snapshot", "[r
   CHECK(effects.now == sends(two, SnapshotFetch{.id = 0, .offset = 9}));
 }
 
-TEST_CASE("a snapshot's head is sent at an offset that earlier releases ignore",
-          "[replog][state]") {
+TEST_CASE("a snapshot's head is sent at an offset of its own", "[replog][state]") {
   const bool has_head = GENERATE(false, true);
   const Message chunk = SnapshotChunk{9, 0, bytes(has_head ? snapshot_head_magic : "plain")};
 

@@ -51,7 +51,7 @@ TEST_CASE("an acceptance counts only between the recorded incarnations", "[replo
   CHECK(leader.core.chosen_end() == Position(3));
 }
 
-TEST_CASE("a successor follows a leader of an earlier version only if it knows it",
+TEST_CASE("a successor follows a leader that states no incarnations only if it knows it",
           "[replog][host]") {
   CoreOptions options = Replica::options();
   options.is_successor = true;

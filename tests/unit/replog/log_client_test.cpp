@@ -216,7 +216,20 @@ TEST_CASE("every error of a member reaches its client", "[replog][client]") {
   }
 }
 
-TEST_CASE("a client sends no proposals to a leader of an earlier version", "[replog][client]") {
+TEST_CASE("a client leaves a member older than 1.1.0, and names it", "[replog][client]") {
+  Scripted one;
+  one.member.next();
+  one.member.send(0, ClientWelcome{.leader = {}, .leads = true, .version = 0});
+  CHECK(one.member.next() == ClientMessage{0, ClientHello{ClusterUid(7)}});
+
+  const Error refused = error_of(one.client.append(bytes("x"), {.timeout = 10ms}));
+
+  CHECK(refused.outcome == Outcome::not_applied);
+  CHECK_THAT(refused.context,
+             Catch::Contains(to_string(one.member.endpoint) + " runs a release older than 1.1.0"));
+}
+
+TEST_CASE("a client sends no proposals to a leader without a state", "[replog][client]") {
   Scripted one;
   one.member.welcome();
   auto proposed = one.client.propose(bytes("x"), {.timeout = 60s});

@@ -45,7 +45,7 @@ struct ReloadedTable final : ReplicatedState {
     ProposalOutcome outcome = table.apply({last, Bytes(out.take())}, *this).value();
     const Bytes whole = table.encode();
     REQUIRE(SessionTable::decode(whole.view(), limits).value().encode() == whole);
-    table = SessionTable::decode(table.save(&store).value().view(), limits, &store).value();
+    table = SessionTable::decode(table.save(store).value().view(), limits, &store).value();
     REQUIRE(table.encode() == whole);
     return outcome;
   }
@@ -207,7 +207,7 @@ TEST_CASE("a key outlasts its result, and ends only by its age or the limit",
   CHECK(once("a", "a").status == ProposalStatus::key_forgotten);
 }
 
-TEST_CASE("a table without keys and times has the bytes of release 1.0", "[replog][sessions]") {
+TEST_CASE("a table without keys and times keeps its stored bytes", "[replog][sessions]") {
   using namespace std::string_view_literals;
   ReloadedTable log;
   log.run(log.open(), 0, "a");

@@ -1,7 +1,6 @@
 // Tests labels, and the upgrade of commands that docs/concepts/members.md describes.
 #include <algorithm>
 
-#include "tests/unit/replog/replica.hpp"
 #include "tests/unit/shards/steered_members.hpp"
 
 using namespace cluster;
@@ -87,29 +86,4 @@ TEST_CASE("a host enables a new command once all labels allow it", "[labels]") {
   members.restart({3});
   CHECK_FALSE(members.log(3).health().is_live);
   CHECK(run(1, "new") == "done");
-}
-
-TEST_CASE("release 1.0 leaves no newer label or version behind", "[labels]") {
-  const NodeId leader(2), other(3);
-  replog::test::Replica member;
-  const replog::Heartbeat plain = replog::test::Replica::beat({1, leader}, 1);
-  replog::Heartbeat telling = plain;
-  telling.profiles_digest = 1;
-  telling.profiles = {{.id = other, .incarnation = 3, .version = 1, .label = "2"}};
-  member.hear(leader, telling);
-  REQUIRE(member.core.members(member.now).members[2].label == "2");
-  REQUIRE(member.core.version_of(other) == 1u);
-  replog::Effects effects;
-
-  SECTION("the member runs it") {
-    member.core.on(member.now, {.id = other, .incarnation = 3, .version = 0},
-                   replog::PreVote{{2, other}}, effects);
-    CHECK(member.core.version_of(other) == 0u);
-  }
-  SECTION("the leader runs it") {
-    member.core.on(member.now, {.id = leader, .incarnation = 2, .version = 0}, plain, effects);
-    CHECK_FALSE(member.core.version_of(other).has_value());
-  }
-
-  CHECK(member.core.members(member.now).members[2].label.empty());
 }

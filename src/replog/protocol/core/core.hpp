@@ -44,7 +44,7 @@ struct CoreOptions {
   NodeId self;
   std::uint64_t incarnation = 0;  // Incarnation of this member's directory.
   Founding founding;              // Used if the store contains no members.
-  MemberProfile profile{};        // The core fills in the identity and the version.
+  MemberProfile profile{};        // The core fills in the identity.
   Duration election_timeout = std::chrono::milliseconds(600);
   Duration heartbeat_interval = std::chrono::milliseconds(60);
   // How long the news that an entry is chosen may wait for an Accept that can carry it.
@@ -53,8 +53,7 @@ struct CoreOptions {
   std::size_t window_bytes = 4u << 20;
   std::size_t answer_bytes_max = 1u << 20;  // Limit of one Promised or LearnResponse.
   bool has_state_machine = false;           // True: entries are only truncated after snapshots.
-  bool has_durable_state = false;  // True: after syncs instead; snapshots are made on demand.
-  bool offers_copies = false;      // Only members of release 1.0 need those snapshots.
+  bool has_durable_state = false;           // True: after syncs instead, and members get copies.
   // Size of the entries that a member accepts while it lacks earlier ones.
   std::size_t backlog_bytes_max = 32u << 20;
   std::size_t snapshot_chunk_bytes = 512u << 10;
@@ -97,9 +96,8 @@ class Core {
   bool is_superseded() const { return is_superseded_; }  // It has stopped as a second log.
   bool is_too_late() const { return formation_ && formation_->is_too_late(); }
   void on_append(std::vector<Proposal>, Effects&);
-  // A leader passes each new entry of `Kind::proposal` to `admit`, which may change it. If that
-  // returns false, the append fails as `overloaded`.
-  void admit_proposals_with(std::function<bool(Bytes&)> admit) { admit_ = std::move(admit); }
+  // A leader passes each new entry of `Kind::proposal` to `stamp`, which may change it.
+  void stamp_proposals_with(std::function<void(Bytes&)> stamp) { stamp_ = std::move(stamp); }
   // A leader tells `grant` how many bytes it wants to have in flight, and is told how many it may.
   void limit_flight_with(std::function<std::size_t(std::size_t)> grant) {
     grant_ = std::move(grant);
@@ -196,8 +194,6 @@ class Core {
   const Acceptor& acceptor() const { return acceptor_; }
   const Configuration& configuration() const { return configuration_; }
   Members members(Time now) const;
-  // Returns the `log_protocol_version` that a member last stated; none if it is not known.
-  std::optional<std::uint32_t> version_of(NodeId) const;
   // True if this member was removed by the configuration of `configuration().since()`.
   bool is_removed() const;
   Error removal() const;
@@ -311,7 +307,7 @@ class Core {
   bool may_fetch_from(Time, NodeId) const;
   NodeId choose_source(Time, NodeId usual);
   void pass_over(Time, NodeId);
-  Duration patience_with(NodeId) const;
+  Duration source_patience() const;
 
   // A state that is behind (core_state.cpp).
   void ask_for_state(Time, Effects&);
@@ -449,7 +445,7 @@ class Core {
   Time prepare_again_at_ = time_never;
 
   std::optional<Pipeline> pipeline_;
-  std::function<bool(Bytes&)> admit_;
+  std::function<void(Bytes&)> stamp_;
   std::function<std::size_t(std::size_t)> grant_;
   // A change of the members is under way until the new voters have promised.
   bool is_changing_ = false;

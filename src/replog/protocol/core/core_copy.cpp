@@ -10,16 +10,13 @@ namespace cluster::replog {
 
 // Returns false if the member needs a snapshot file instead.
 bool Core::offer_copy(NodeId to, Position end_min, Effects& effects) {
-  const auto version = version_of(to);
-  if (version == 0u) return false;
   const bool was_removed = !configuration_.has(to) && to < configuration_.ids_end();
   if (!was_removed) {
     const bool has_file = snapshot_ && snapshot_->end >= end_min;
-    if (!options_.offers_copies || (has_file && is_state_behind_)) return false;
+    if (!options_.has_durable_state || (has_file && is_state_behind_)) return false;
     if (is_state_lost()) return true;
   }
-  if (version)
-    effects.now.push_back(Send{to, CopyMessage{0, CopyOffered{end_min, configuration_}}});
+  effects.now.push_back(Send{to, CopyMessage{0, CopyOffered{end_min, configuration_}}});
   return true;
 }
 
@@ -87,7 +84,7 @@ NodeId Core::choose_source(Time now, NodeId usual) {
                           download_.is_progressing(now, options_.election_timeout);
   if (asked_.from != chosen_end_) asked_ = {usual, chosen_end_, now};
   if (is_excused) asked_.since = now;
-  if (now - asked_.since >= patience_with(asked_.member)) {
+  if (now - asked_.since >= source_patience()) {
     pass_over(now, asked_.member);
     return source_;
   }
@@ -106,16 +103,13 @@ void Core::pass_over(Time now, NodeId member) {
   const auto next = able.upper_bound(member);
   source_ = able.empty() ? member : next == able.end() ? *able.begin() : *next;
   if (!download_.is_whole()) download_.abandon();
-  const Duration patience = patience_with(source_);
-  source_until_ = now + patience + options_.election_timeout * 2;
+  source_until_ = now + source_patience() + options_.election_timeout * 2;
   asked_ = {source_, chosen_end_, now};
 }
 
-Duration Core::patience_with(NodeId member) const {
-  // Release 1.0 is silent while it writes a snapshot, and so is a sender that limits its rate.
-  const bool may_be_silent =
-      download_.is_under_way() || (options_.has_durable_state && version_of(member) == 0u);
-  return options_.election_timeout * (may_be_silent ? 50 : 2);
+// A sender that limits its rate may be silent for long.
+Duration Core::source_patience() const {
+  return options_.election_timeout * (download_.is_under_way() ? 50 : 2);
 }
 
 }  // namespace cluster::replog

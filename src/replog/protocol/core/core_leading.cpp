@@ -29,7 +29,7 @@ void Core::enqueue(Proposal proposal, Effects& effects) {
 }
 
 bool Core::enqueue(Value value, Origin origin) {
-  if (value.kind == Kind::proposal && admit_ && !admit_(value.data)) return false;
+  if (value.kind == Kind::proposal && stamp_) stamp_(value.data);
   return pipeline_->enqueue(std::move(value), origin);
 }
 

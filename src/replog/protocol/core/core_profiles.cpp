@@ -14,10 +14,6 @@ constexpr int resignation_timeouts = 3;
 
 }  // namespace
 
-std::optional<std::uint32_t> Core::version_of(NodeId id) const {
-  return profiles_.version_of(id, configuration_);
-}
-
 // Returns 0 for all members that never lead.
 std::uint32_t Core::priority_of(NodeId id) const {
   const Member* member = configuration_.find(id);
@@ -57,8 +53,7 @@ void Core::take_profile(Time now, NodeId from, const HeartbeatResponse& response
   const std::uint32_t before = may_change ? priority_of(from) : 0;
   if (!profiles_.on_response(from, response)) return;
   if (may_change && priority_of(from) != before) successors_.on_priority_changed();
-  // Release 1.0 does not say whether it can lead, and declines if it cannot.
-  successors_.on_response(now, from, response.can_lead || response.profiles_digest == 0);
+  successors_.on_response(now, from, response.can_lead);
   if (is_resting() && (!response.profiles.empty() || !profiles_.is_spread_to(from))) wake(now);
 }
 

@@ -9,8 +9,7 @@ namespace cluster::replog {
 ProfileTable::ProfileTable(Sender self, MemberProfile own) : self_(self.id) {
   own.id = self.id;
   own.incarnation = self.incarnation;
-  own.version = self.version;
-  put(own);
+  profiles_[self_] = std::move(own);
   update_digest();
 }
 
@@ -25,33 +24,21 @@ const MemberProfile* ProfileTable::find(const Member& member) const {
   return is_known ? &at->second : nullptr;
 }
 
-std::optional<std::uint32_t> ProfileTable::version_of(NodeId id,
-                                                      const Configuration& members) const {
-  const auto at = programs_.find(id);
-  if (at == programs_.end()) return std::nullopt;
-  const Member* member = id == self_ ? nullptr : members.find(id);
-  if (member != nullptr && member->incarnation != at->second.incarnation) return std::nullopt;
-  return at->second.version;
-}
-
 void ProfileTable::on_sender(const Sender& from) {
-  const Program program{from.incarnation, from.version};
-  if (from.id == self_ || std::exchange(programs_[from.id], program) == program) return;
-  if (profiles_.erase(from.id) != 0) update_digest();
+  const auto at = profiles_.find(from.id);
+  if (from.id == self_ || at == profiles_.end() || at->second.incarnation == from.incarnation)
+    return;
+  profiles_.erase(at);
+  update_digest();
 }
 
 void ProfileTable::on_heartbeat(const Heartbeat& beat) {
-  // A leader of release 1.0 would not tell of a member that restarts with another program.
-  const bool is_unmaintained = beat.profiles_digest == 0 && profiles_.size() > 1;
   const std::pair source(beat.ballot, beat.sequence);
-  if ((beat.profiles.empty() && !is_unmaintained) || source < copied_from_) return;
+  if (beat.profiles.empty() || source < copied_from_) return;
   copied_from_ = source;
   std::erase_if(profiles_, [&](const auto& one) { return one.first != self_; });
-  std::erase_if(programs_, [&](const auto& one) {
-    return is_unmaintained && one.first != self_ && one.second.version != 0;
-  });
   for (const MemberProfile& profile : beat.profiles) {
-    if (profile.id != self_) put(profile);
+    if (profile.id != self_) profiles_[profile.id] = profile;
   }
   update_digest();
 }
@@ -74,13 +61,9 @@ bool ProfileTable::on_response(NodeId from, const HeartbeatResponse& response) {
   Report& report = reports_[from];
   if (from == self_ || response.sequence < report.sequence) return false;
   report = {.sequence = response.sequence, .digest = response.profiles_digest};
-  const bool has_no_profile = response.profiles_digest == 0 && !profiles_.contains(from);
-  if (response.profiles.empty() && !has_no_profile) return true;
-  MemberProfile profile = has_no_profile ? MemberProfile{} : response.profiles.front();
-  profile.id = from;
-  profile.incarnation = programs_[from].incarnation;
-  profile.version = programs_[from].version;
-  put(profile);
+  if (response.profiles.empty()) return true;
+  profiles_[from] = response.profiles.front();
+  profiles_[from].id = from;
   update_digest();
   return true;
 }
@@ -105,11 +88,6 @@ std::vector<const MemberProfile*> ProfileTable::announced_addresses() const {
     if (has_address && (id == self_ || reports_.contains(id))) found.push_back(&profile);
   }
   return found;
-}
-
-void ProfileTable::put(const MemberProfile& profile) {
-  profiles_[profile.id] = profile;
-  programs_[profile.id] = {profile.incarnation, profile.version};
 }
 
 void ProfileTable::update_digest() {

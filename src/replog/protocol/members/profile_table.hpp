@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -20,14 +19,13 @@ class ProfileTable {
   const MemberProfile& own() const { return profiles_.at(self_); }
   void set_own_priority(std::uint32_t);
   const MemberProfile* find(const Member&) const;  // Null if it is not known.
-  std::optional<std::uint32_t> version_of(NodeId, const Configuration&) const;
   std::uint32_t digest() const { return digest_; }
-  // Forgets the sender's profile if it runs another version, or on another directory.
+  // Forgets the sender's profile if it runs on another directory.
   void on_sender(const Sender&);
 
   // The follower's side.
   void on_heartbeat(const Heartbeat&);
-  bool agrees_with(std::uint32_t digest) const { return digest == 0 || digest == digest_; }
+  bool agrees_with(std::uint32_t digest) const { return digest == digest_; }
   std::vector<MemberProfile> answer_to(const Heartbeat&) const;
 
   // The leader's side.
@@ -42,24 +40,17 @@ class ProfileTable {
   std::vector<const MemberProfile*> announced_addresses() const;
 
  private:
-  struct Program {
-    std::uint64_t incarnation = 0;
-    std::uint16_t version = 0;
-    friend bool operator==(const Program&, const Program&) = default;
-  };
   struct Report {
     std::uint64_t sequence = 0;
     std::uint32_t digest = 0;
     bool is_answered = false;
   };
 
-  void put(const MemberProfile&);
   void update_digest();
 
   NodeId self_;
   std::map<NodeId, MemberProfile> profiles_;
   std::uint32_t digest_ = 0;
-  std::map<NodeId, Program> programs_;            // Also has senders that the leader does not know.
   std::pair<Ballot, std::uint64_t> copied_from_;  // The heartbeat that brought `profiles_`.
   std::map<NodeId, Report> reports_;
 };
