@@ -12,6 +12,7 @@
 #include "api/wire/input_messages.hpp"
 #include "api/wire/member_messages.hpp"
 #include "api/wire/task_messages.hpp"
+#include "base/reasons/reasons.hpp"
 #include "client/jobs/job_finder.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
