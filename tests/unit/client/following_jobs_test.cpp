@@ -20,7 +20,6 @@ JobHandle submit_followed(const Client& client, const std::string& id, const std
 TEST_CASE("a search for jobs applies each of its filters", "[client][jobs]") {
   EmbeddedCluster cluster(1, 0);
   const Client admin = cluster.connect();
-  value_of(admin.volume_restores());                // This waits for the latest format.
   const FollowedTexts ids{"a1", "b1", "b2", "c1"};  // They order the jobs of one millisecond.
   for (const std::string& id : ids) submit_followed(admin, id, id.substr(0, 1));
   value_of(admin.wait(value_of(admin.stop_job(ids[1]))));

@@ -21,7 +21,6 @@ Op<wire::AdminBody> send_and_weigh(admin::Envelope request, calls::Backend* netw
 TEST_CASE("a long queue hides no tasks, and is sent only to who lists it", "[client][costs]") {
   EmbeddedCluster cluster;
   const Client admin = cluster.connect();
-  value_of(admin.volume_restores());  // This waits for the latest format.
   value_of(admin.wait(
       value_of(admin.submit({.name = "web", .stages = {{.command = {.shell = "true"}}}}))));
   StageSpec stage{.instances = 10'000};
@@ -59,7 +58,6 @@ TEST_CASE("a long queue hides no tasks, and is sent only to who lists it", "[cli
 TEST_CASE("the pages of one list of tasks share one listing of the queue", "[client][costs]") {
   EmbeddedCluster cluster;
   const Client admin = cluster.connect();
-  value_of(admin.volume_restores());  // This waits for the latest format.
   StageSpec stage{.instances = 3000};
   stage.command.shell = "true";
   stage.resources.set("cpus", Scalar::whole(100));
@@ -82,7 +80,6 @@ TEST_CASE("the pages of one list of tasks share one listing of the queue", "[cli
 TEST_CASE("a list has all ended tasks unless the caller limits them", "[client]") {
   EmbeddedCluster cluster;
   const Client admin = cluster.connect();
-  value_of(admin.volume_restores());  // This waits for the latest format.
   std::atomic<std::uint32_t> limit = 0;
   const Client client =
       intercepted_client(cluster, [&](admin::Envelope request, calls::Backend& network) {
@@ -100,7 +97,7 @@ TEST_CASE("a slow page of tasks is not reported as a missing leader", "[client]"
   std::atomic<int> notices = 0;
   EmbeddedCluster cluster;
   Promise<wire::AdminBody> page;
-  value_of(cluster.connect().volume_restores());  // This waits for the latest format.
+  value_of(cluster.connect().volume_restores());  // This waits for a leader.
   const Interceptor hold = [&](admin::Envelope request, calls::Backend& network) {
     return request.body.is<wire::SearchTasks>() ? page.op() : network.send(std::move(request));
   };
