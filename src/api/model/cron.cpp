@@ -300,8 +300,6 @@ Result<CronTimes> parse_cron(std::string_view text) {
   }
   times.has_minute_interval =
       times.minutes.count() > 1 && parts[0].find_first_of("*/-") != text.npos;
-  for (const CronFieldReader* one : {&minute, &hour, &day, &month, &weekday}) {
-  }
   if (times.weekdays[7]) times.weekdays.set(0);
   const auto is_restricted = [](std::string_view field) {
     return !field.starts_with('*') && !field.starts_with('?');

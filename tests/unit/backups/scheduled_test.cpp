@@ -162,8 +162,8 @@ TEST_CASE_METHOD(BackupWorld, "the list of backups follows holders that report t
                                                  .taken_at = WallTime(WallTime::duration(7)),
                                                  .holder = "b",
                                                  .bytes = 9,
-                                                 .generation = 1,
-                                                 .state = VolumeBackupState::sound});
+                                                 .state = VolumeBackupState::sound,
+                                                 .generation = 1});
 }
 
 TEST_CASE_METHOD(BackupWorld, "half of a snapshot is adopted, but not restored", "[backups]") {
