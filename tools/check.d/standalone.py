@@ -20,8 +20,8 @@ DECLARED = re.compile(r"\b(?:typename|" + KIND + r")(?:\.\.\.)?\s+(?:\[\[\w+\]\]
 # Defines a type outside of other types. Code inside namespaces is not indented.
 OWNED = re.compile(r"^" + KIND + r"\s+(?:\[\[\w+\]\]\s+)?([A-Z]\w*)[^;=]*(?:=|\{)|^#\s*define\s+(\w+)", re.M)
 USED = re.compile(r"(?<!\w)(?<!>::)[A-Z]\w*")
-# Nested types come with their outer one, and types of schemas from generated headers.
-NESTED = re.compile(r"\b([A-Z]\w*)(?:::\w+)+|\b(?:schema|mesos)(?:::\w+)+")
+# Nested types come with their outer one, and types of schemas and of Cap'n Proto from other headers.
+NESTED = re.compile(r"\b([A-Z]\w*)(?:::\w+)+|\b(?:schema|mesos|capnp)(?:::\w+)+")
 STANDARD = re.compile(r"\bstd::(ranges::(?:max|min)\b|\w+)")
 HEADERS = {name: header for header, names in {
     "algorithm": "ranges::max ranges::min",
