@@ -15,10 +15,10 @@ enable_language(C)
 # The Python package is tested with Debian's Python, for which tools/setup installs cffi and pytest.
 # A sanitized library cannot be loaded into a program without sanitizers.
 if(NOT CLUSTER_SANITIZE)
-  add_test(NAME "python: the package's demo, type hints and tests"
+  add_test(NAME "python: the package's demo and tests"
     COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/run_python.py ${PROJECT_SOURCE_DIR}
             ${CMAKE_CURRENT_BINARY_DIR} $<TARGET_FILE:cluster_c> "${supervisor}")
-  set_tests_properties("python: the package's demo, type hints and tests" PROPERTIES TIMEOUT 1200)
+  set_tests_properties("python: the package's demo and tests" PROPERTIES TIMEOUT 1200)
 endif()
 if(NOT CLUSTER_SANITIZE)
   add_test(NAME "go: the package's format, vet, tests and examples"

@@ -1,6 +1,6 @@
 """Runs the Python package's own tests with the library of this build. The package is assembled
-in the build folder as an installation would do it, checked by mypy if available, and tested by
-pytest. With arguments for pytest, only those tests run."""
+in the build folder as an installation would do it, and tested by pytest. With arguments for pytest,
+only those tests run. `tools/check scripts` checks its type hints."""
 import os
 import pathlib
 import shutil
@@ -21,12 +21,6 @@ environment = {**os.environ, "CLUSTER_LIBRARY": os.path.abspath(library), "PYTHO
                "CLUSTER_HEADER": str(pathlib.Path(source).resolve() / "include" / "cluster" / "c.h")}
 subprocess.run([sys.executable, "native_build.py"], cwd=staged, env=environment, check=True)
 if not pytest_arguments:
-    if subprocess.run([sys.executable, "-m", "mypy", "--version"], capture_output=True).returncode == 0:
-        subprocess.run([sys.executable, "-m", "mypy", "--cache-dir=/dev/null", "pylibcluster",
-                        "tests/wrong_types.py", *sorted(staged.glob("examples/*.py"))], cwd=staged, env=environment,
-                       check=True)
-    else:
-        print("skipped: type hints: mypy is not installed", flush=True)
     subprocess.run([sys.executable, "-m", "pylibcluster.demo"], cwd=staged, env=environment, check=True)
 sys.exit(subprocess.run([sys.executable, "-m", "pytest", "-q", "-rfEs", "--durations=10", "-p", "no:cacheprovider",
                          "-o", "testpaths=tests", *pytest_arguments], cwd=staged, env=environment).returncode)

@@ -24,6 +24,8 @@ class QuotaTest(team_cluster.TeamTest):
 
     def deploy(self, name, shell, *options, **more):
         self.addCleanup(self.alice, "services", "remove", "--wait", name, check=False)
+        if "--wait" in options:
+            more["deployment"] = {"healthy_for": "50ms"}
         self.alice("deploy", *options, "-", input=json.dumps({"name": name, "kind": "service", "shell": shell, **more}))
 
     def running(self, name):

@@ -255,39 +255,41 @@ TEST_CASE("a node that is alone on purpose forms at once, and nobody forms by ac
 TEST_CASE("a node backs itself up, and keeps a bounded number of its own files",
           "[node][backups]") {
   namespace fs = std::filesystem;
-  Copies copies(1);
-  const fs::path folder = copies.directory(0) + "/backups";
-  fs::create_directories(folder);
-  const auto leave = [&](const std::string& name, std::chrono::hours age) {
-    std::ofstream(folder / name) << "old";
-    fs::last_write_time(folder / name, fs::file_time_type::clock::now() - age);
-    return folder / name;
+  // Both cases run at once, because a node waits half a minute before its first backup.
+  Copies usual(1), large(1);
+  const auto folder = [](const Copies& copies) {
+    return fs::path(copies.directory(0)) / "backups";
   };
-  std::vector<fs::path> old;
-  for (int day = 1; day <= 9; ++day) {
-    old.push_back(leave("auto-0000000000000007-" + std::to_string(day) + ".backup",
-                        std::chrono::hours(24 * day)));
+  const auto old = [&](const Copies& copies, int day) {
+    return folder(copies) / ("auto-0000000000000007-" + std::to_string(day) + ".backup");
+  };
+  const auto leave = [](const fs::path& path, std::chrono::hours age, std::uintmax_t size = 3) {
+    std::ofstream(path) << "old";
+    fs::resize_file(path, size);
+    fs::last_write_time(path, fs::file_time_type::clock::now() - age);
+  };
+  const fs::path foreign = "mine.backup", draft = "auto-0000000000000007-0.backup.writing";
+  for (const Copies* copies : {&usual, &large}) {
+    fs::create_directories(folder(*copies));
+    for (int day = 1; day <= 9; ++day) leave(old(*copies, day), std::chrono::days(day));
+    leave(folder(*copies) / foreign, std::chrono::hours(1000));
+    leave(folder(*copies) / draft, std::chrono::hours(1));
   }
-  const fs::path foreign = leave("mine.backup", std::chrono::hours(1000));
-  const fs::path draft = leave("auto-0000000000000007-0.backup.writing", std::chrono::hours(1));
   // The third file is as large as a tenth of the disk, without using any of it.
-  const bool is_large = GENERATE(false, true);
-  if (is_large) {
-    const auto written = fs::last_write_time(old[2]);
-    fs::resize_file(old[2], fs::space(folder).capacity / 10);
-    fs::last_write_time(old[2], written);
-  }
+  leave(old(large, 3), std::chrono::days(3), fs::space(folder(large)).capacity / 10);
 
-  copies.open(0);
+  usual.open(0);
+  large.open(0);
 
   const auto end = std::chrono::steady_clock::now() + node_patience;
-  while (fs::exists(old.back()) && std::chrono::steady_clock::now() < end)
-    std::this_thread::sleep_for(milliseconds(20));  // poll
-  for (std::size_t i = 0; i < old.size(); ++i)
-    CHECK(fs::exists(old[i]) == (i < (is_large ? 2 : 7)));
-  CHECK(fs::exists(foreign));
-  CHECK_FALSE(fs::exists(draft));
-  CHECK(fs::status(folder).permissions() == fs::perms::owner_all);
+  for (const auto& [copies, kept] : {std::pair(&usual, 7), std::pair(&large, 2)}) {
+    while (fs::exists(old(*copies, 9)) && std::chrono::steady_clock::now() < end)
+      std::this_thread::sleep_for(milliseconds(20));  // poll
+    for (int day = 1; day <= 9; ++day) CHECK(fs::exists(old(*copies, day)) == (day <= kept));
+    CHECK(fs::exists(folder(*copies) / foreign));
+    CHECK_FALSE(fs::exists(folder(*copies) / draft));
+    CHECK(fs::status(folder(*copies)).permissions() == fs::perms::owner_all);
+  }
 }
 
 TEST_CASE("a program that blocks where its continuations run holds up nobody else", "[node]") {
