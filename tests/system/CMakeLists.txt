@@ -45,3 +45,7 @@ foreach(file IN LISTS files)
     TIMEOUT 900
     ENVIRONMENT "CLUSTER_PROGRAM=$<TARGET_FILE:cluster_program>;CLUSTER_PREVIOUS=$<TARGET_FILE:cluster_previous>;CLUSTER_LOG_NODE=$<TARGET_FILE:log_node>;CLUSTER_SYNC_FAULT=$<TARGET_FILE:sync_fault>;CLUSTER_CLOCK_SHIFT=$<TARGET_FILE:clock_shift>;CLUSTER_CONVERT_LAYER=$<TARGET_FILE:convert_layer>;CLUSTER_EMBEDDED_NODE=$<TARGET_FILE:embedded_node>;CLUSTER_TEST_SLOWNESS=${slowness};CLUSTER_HAS_ADAPTERS=$<BOOL:${CLUSTER_ADAPTERS}>;PYTHONDONTWRITEBYTECODE=1")
 endforeach()
+if(TARGET sqlite_shards)
+  add_dependencies(system_test_programs sqlite_shards)
+  set_property(TEST system_formats APPEND PROPERTY ENVIRONMENT "CLUSTER_SQLITE_SHARDS=$<TARGET_FILE:sqlite_shards>")
+endif()
