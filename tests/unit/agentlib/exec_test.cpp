@@ -184,8 +184,7 @@ TEST_CASE("a command runs where its task runs, and its streams and exit code are
   CHECK(missing.end.problem == "could not run '/no/such/program': No such file or directory");
 }
 
-TEST_CASE("an archive replaces a volume as a whole, and the data before stays",
-          "[agentlib][exec]") {
+TEST_CASE("only a whole archive is unpacked, with its modes and attributes", "[agentlib][exec]") {
   if (!has_program("zstd")) {
     MARK_SKIPPED("zstd is not installed");
     return;
@@ -198,15 +197,13 @@ TEST_CASE("an archive replaces a volume as a whole, and the data before stays",
   std::filesystem::permissions(volume + "/number", std::filesystem::perms(0666));
   const bool has_attributes =
       ::setxattr((volume + "/number").c_str(), "user.unit", "kg", 2, 0) == 0;
-  const auto restore = [&](std::uint64_t session, const std::string& archive) {
-    REQUIRE(world.start(session, {volume, volumes.path() + "/creating,XXXXXX"}, exec_write_volume));
+  const auto unpack = [&](std::uint64_t session, const std::string& to,
+                          const std::string& archive) {
+    REQUIRE(world.start(session, {to}, exec_unpack_volume));
     static_cast<void>(world.write(session, 0, archive, true));
     ExecWorld::Outcome outcome;
     world.read(session, outcome);
     return outcome;
-  };
-  const auto entries = [&] {
-    return std::distance(std::filesystem::directory_iterator(volumes.path()), {});
   };
 
   REQUIRE(world.start(1, {volume}, exec_read_volume));
@@ -214,29 +211,20 @@ TEST_CASE("an archive replaces a volume as a whole, and the data before stays",
   ExecWorld::Outcome backup;
   world.read(1, backup);
   CHECK(backup.end.exit == TaskExit{});
-  std::ofstream(volume + "/number") << "two";
-  std::ofstream(volume + "/later") << "";
 
-  const auto half = restore(2, backup.output.substr(0, backup.output.size() / 2));
+  const auto half =
+      unpack(2, volumes.path() + "/half", backup.output.substr(0, backup.output.size() / 2));
   CHECK(half.end.exit == TaskExit{.code = 1});
   CHECK_FALSE(half.error.empty());
-  CHECK(contents_of(volume + "/number") == "two");
-  CHECK(eventually([&] { return entries() == 1; }));
 
-  const auto done = restore(3, backup.output);
-  CHECK(done.end.exit == TaskExit{});
-  CHECK(contents_of(volume + "/number") == "one");
-  CHECK(std::filesystem::status(volume + "/number").permissions() == std::filesystem::perms(0666));
+  const std::string copy = volumes.path() + "/copy";
+  CHECK(unpack(3, copy, backup.output).end.exit == TaskExit{});
+  CHECK(contents_of(copy + "/number") == "one");
+  CHECK(std::filesystem::status(copy + "/number").permissions() == std::filesystem::perms(0666));
   char unit[2] = {};
   const bool keeps_attributes =
-      ::getxattr((volume + "/number").c_str(), "user.unit", unit, sizeof unit) == 2;
+      ::getxattr((copy + "/number").c_str(), "user.unit", unit, sizeof unit) == 2;
   CHECK(keeps_attributes == has_attributes);
-  CHECK_FALSE(std::filesystem::exists(volume + "/later"));
-  const std::size_t name = done.output.find("data.replaced-");
-  REQUIRE(name != std::string::npos);
-  const std::string replaced = done.output.substr(name, done.output.find('\n') - name);
-  CHECK(contents_of(volumes.path() + "/" + replaced + "/number") == "two");
-  CHECK(eventually([&] { return entries() == 2; }));
 }
 
 TEST_CASE("a hundred megabytes pass through a command unchanged", "[agentlib][exec]") {

@@ -194,7 +194,7 @@ TEST_CASE_METHOD(HolderWorld, "a holder lists its backups, and loses only those 
 
 TEST_CASE_METHOD(HolderWorld, "a holder forgets a volume with its last backup",
                  "[agentlib][backups]") {
-  REQUIRE(store.remove(store.numbers()));
+  REQUIRE(store.remove({10, 11, 12, 13, 14}));
 
   CHECK(list_held_backups(base.path(), {}).empty());
 }
