@@ -128,7 +128,7 @@ Result<std::vector<LocalDaemon*>> ClusterStarter::outdated_daemons() const {
     }
   } else if (agents.error().code == Errc::unsupported) {
     return Error{Errc::unsupported,
-                 agents.error().context + ", as `cluster down` and then `cluster up` do"};
+                 agents.error().context + ", as `cluster down --keep` and then `cluster up` do"};
   }
   std::vector<LocalDaemon*> outdated;
   for (auto* daemons : {&cluster_.masters, &cluster_.agents}) {

@@ -164,7 +164,8 @@ Op<void> examine_masters(Call call, Evidence* seen) {
         *reports, member.endpoint, [](const MasterReport& each) { return each.info.endpoint; });
     if (report == reports->end()) continue;
     add_master_report(*report, source->info, one, *seen);
-    if (one.is_up) {
+    // A master that reports no clock is too old for a rolling upgrade; see `Call::check_release`.
+    if (one.is_up && report->status.now != WallTime()) {
       const auto metrics = co_await call.ask_at<wire::MetricsAnswer>(
           report->address, wire::GetMetrics(), report_timeout);
       one.is_outdated = metrics && reads_fewer_formats(metrics->metrics);
