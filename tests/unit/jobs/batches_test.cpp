@@ -10,7 +10,7 @@ namespace {
 using Catch::Contains;
 
 struct GraphWorld : JobWorld {
-  GraphWorld() {
+  explicit GraphWorld(std::uint32_t format = registry::format_oldest_served) : JobWorld(format) {
     add_agent("a1", "cpus:1000;mem:100000");
     lead();
     set_free("a1", amount("cpus:1000;mem:100000"), all_needs());
@@ -181,7 +181,7 @@ TEST_CASE("a new leader stops the tasks of a stage that has ended", "[jobs][batc
 }
 
 TEST_CASE("a job may be forgotten as soon as it has ended", "[jobs][batch]") {
-  GraphWorld world;
+  GraphWorld world(9);  // This format forgets jobs by the times of their ends.
   world.submit_batch({stage_of("work", 1)});
   world.commit_placed("a1");
   for (std::size_t i = 0; i < RegistryLimits{}.ended_jobs_kept; ++i) {

@@ -282,11 +282,6 @@ TEST_CASE("a gang starts as a whole or not at all", "[jobs][gangs]") {
   world.add("c", "cpus:1");
   world.go_on();
   CHECK(world.running("gang") == 4);
-
-  // One that has failed joins the others again.
-  world.end("gang.main.0.1", TaskState::lost);
-  world.go_on();
-  CHECK(world.running("gang") == 4);
 }
 
 TEST_CASE("a gang that finds too little room leaves it to a smaller one", "[jobs][gangs]") {

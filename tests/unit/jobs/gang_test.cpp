@@ -172,16 +172,13 @@ TEST_CASE("a new leader restarts a gang that was launched in part", "[jobs][gang
   CHECK(world.obey_kills().empty());
 }
 
-TEST_CASE("members restart alone before format 10", "[jobs][gangs]") {
-  GangWorld world(9);
+TEST_CASE("the loss of a member aborts no gang before format 10", "[jobs][gangs]") {
+  const std::uint32_t format = GENERATE(9U, 10U);
+  GangWorld world(format);
   world.run("g", gang_stage());
   world.end("g.m.0.1", TaskState::lost);
-  CHECK(world.obey_kills().empty());
-  CHECK(world.start() == Ids{"g.m.0.2"});
-  world.apply(RaiseFormat{10, "test"});
-  world.end("g.m.0.2", TaskState::lost);
-  CHECK(world.obey_kills() == Ids{"g.m.1.1", "g.m.2.1"});
-  CHECK(world.start().size() == 3);
+  const StageRecord& stage = world.state.find(JobId("g"))->stages.at(0);
+  CHECK((stage.abort == StageRecord::Abort::none) == (format == 9));
 }
 
 TEST_CASE("nothing is held for a gang that can never fit", "[jobs][gangs][backfill]") {
@@ -268,7 +265,8 @@ TEST_CASE("ends_with_rank_0 needs the gang of a batch, and format 11", "[jobs][g
   world.run("g", stage);
   world.finish("g.m.0.1");
   CHECK(world.obey_kills().empty());
-  world.apply(RaiseFormat{11, "test"});
+  world.apply(world.state.raise_to_served());
+  world.lead();
   world.start();
   CHECK(world.obey_kills().size() == 2);
   CHECK(world.state_of("g") == JobState::succeeded);

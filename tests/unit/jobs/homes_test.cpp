@@ -112,16 +112,16 @@ TEST_CASE("it is stored where a volume is before its instance starts", "[jobs]")
   CHECK(volumes->homes == std::vector<VolumeHome>{{0, "db.0.data", "a1"}, {1, "db.1.data", "a2"}});
 }
 
-TEST_CASE("an instance waits for the agent with its volume until that is gone", "[jobs]") {
+TEST_CASE("an instance waits for the agent with its volume, even if that is gone", "[jobs]") {
   HomeWorld world;
   world.deploy(1, GENERATE(true, false));
   REQUIRE(world.place_on({"a1"}).size() == 1);
   world.apply(LoseAgent{.agent = AgentId("a1"), .reason = "agent_lost", .at = world.wall});
-  const Places elsewhere{{"db.1.main.0.2", "a2"}};
   CHECK(world.place_on({"a2"}).empty());
   CHECK_THAT(world.why(), Contains("has been unreachable since 20"));
   world.apply(DeclareGone{.agent = AgentId("a1"), .reason = "burnt", .at = world.wall});
-  CHECK(world.place_on({"a2"}) == elsewhere);
+  // The service's controller must first look for the volume elsewhere, or give it up.
+  CHECK(world.place_on({"a2"}).empty());
 }
 
 TEST_CASE("a new instance does not take the place of one that is about to start again", "[jobs]") {

@@ -352,6 +352,7 @@ TEST_CASE("with permissions only certificates of agents and masters register age
 TEST_CASE("the first grant ends the sessions that would not be accepted any more",
           "[master][access]") {
   World world;
+  world.apply(SetDocument{registry::earlier_owners_document, Bytes("{}"), 0, {}, {}});
   const SessionId agent = world.open(Lane::agent, alice_peer);
   world.agent_says(agent, world.description("a", "cpus:4;mem:1000"));
   const SessionId framework = world.open(Lane::scheduler, alice_peer);
@@ -445,6 +446,7 @@ TEST_CASE("the agent of a task may copy what earlier stages have left for it, an
 TEST_CASE("commands in tasks appear in the audit trail, with and without permissions",
           "[master][access]") {
   World world;
+  world.apply(SetDocument{registry::earlier_owners_document, Bytes("{}"), 0, {}, {}});
   const SessionId agent = world.agent("a");
   const auto run = [&](const char* name) {
     world.agent_says(agent, wire::AccessQuery{.id = 5,

@@ -191,7 +191,7 @@ TEST_CASE("an agent that disconnects keeps its tasks and has its time to come ba
   auto [agent, framework] = world.running();
   world.hang_up(agent);
   world.advance(14s);
-  CHECK(world.proposed.empty());
+  CHECK(world.proposals<RecordEvents>().size() == world.proposed.size());
   const SessionId back = world.agent(
       "a", "cpus:4;mem:1000", {{FrameworkId("f"), World::status("t", TaskState::running, 2)}});
   CHECK(world.heard<wire::RunTask>(back).empty());

@@ -1,5 +1,6 @@
 // Tests what a framework can keep from other teams.
 #include "master/invariants.hpp"
+#include "master/state/access_control.hpp"
 #include "master/state/reservation_access.hpp"
 #include "master/state/teams.hpp"
 #include "tests/unit/master/world.hpp"
@@ -12,6 +13,7 @@ struct LabOfferWorld : World {
   LabOfferWorld() {
     options.agent_timeout = 1h;
     lead();
+    apply(SetDocument{registry::earlier_owners_document, Bytes("{}"), 0, {}, {}});
     agent("a", "cpus:4;mem:1000;ports:[31000-32000]");
     SessionPeer peer;
     peer.caller.name = "lena";

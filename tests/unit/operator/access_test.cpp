@@ -8,6 +8,7 @@
 #include "master/operator/complete/demand.hpp"
 #include "master/operator/queries/task_query.hpp"
 #include "master/operator/queries/visible_counts.hpp"
+#include "master/state/access_control.hpp"
 #include "tests/unit/operator/request_table.hpp"
 #include "tests/unit/operator/tool_world.hpp"
 
@@ -68,6 +69,7 @@ TEST_CASE("the certificate says who a caller is", "[operator][access]") {
 
 TEST_CASE("each request needs its right, whoever sends it", "[operator][access]") {
   ToolWorld world;
+  world.apply(SetDocument{registry::earlier_owners_document, Bytes("{}"), 0, {}, {}});
   const auto may_send = [&](const std::string& principal, const wire::AdminBody& body) {
     Request request{.body = body, .caller = caller_named(principal)};
     const registry::AccessControl access(world.state);
@@ -379,6 +381,7 @@ TEST_CASE("the first grant keeps whoever makes it an admin, and needs TLS", "[op
 TEST_CASE("a token works at once, names its holder in the audit trail, and is shown once",
           "[operator][access]") {
   ToolWorld world;
+  world.apply(SetDocument{registry::earlier_owners_document, Bytes("{}"), 0, {}, {}});
   std::uint64_t last = 0;
   world.requests.emplace(world.state, world.limits, nullptr, [&last] { return ++last; });
   world.ask(wire::MakeTokenRequest{.principal = "ci", .lifetime = 1h});

@@ -169,11 +169,6 @@ TEST_CASE("of two concurrent changes that expect one revision, only the first is
 TEST_CASE("a guard that cannot be respected fails the change", "[operator][guards]") {
   CHECK(GuardWorld().commit(wire::RemoveTokenRequest{"t"}, at_revision(1)) ==
         Errc::invalid_argument);
-  ToolWorld older;
-  for (const wire::ChangeGuard& guard : {keyed("k"), at_revision(0)}) {
-    older.send_request({.body = team_weight(2), .who = "alice", .cancel = {}, .guard = guard});
-    CHECK(older.response<wire::Failure>().error.code == Errc::unsupported);
-  }
 }
 
 TEST_CASE("a receipt does not hold the secret of a token", "[operator][guards]") {

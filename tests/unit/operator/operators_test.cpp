@@ -45,7 +45,7 @@ TEST_CASE("an agent that drains is offered no more, its tasks are killed, and it
   CHECK(world.heard<wire::Rescind>(framework).size() == 1);
   CHECK(world.heard<wire::KillAgentTask>(agent).size() == 1);
   CHECK(world.offers(framework).empty());
-  CHECK(world.change("a", Service::active)->code == Errc::failed);
+  CHECK(world.change("a", Service::deactivated).value().code == Errc::failed);
   world.update(agent, TaskState::killed, 3);
   world.apply_all();
   CHECK(world.service("a") == Service::drained);

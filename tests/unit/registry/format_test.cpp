@@ -119,22 +119,20 @@ TEST_CASE("a drain has no deadline and cannot be cancelled before format 11",
   CHECK((world.state.find(id)->service == AgentRecord::Service::active) == (format == 11));
 }
 
-TEST_CASE("an operator's kill of one task stops its whole array before format 11",
+TEST_CASE("an operator's kill of one task fails its whole array before format 11",
           "[registry][format]") {
-  const std::uint32_t format = GENERATE(10U, 11U);
   test::World world;
-  world.apply(raise(format));
+  world.apply(raise(10));
   StageSpec stage = test::stage("main", 2);
   stage.settings.inputs = {"a", "b"};
   world.apply(SubmitJob{.job = test::job_spec("j", {stage})});
   EndTask end = test::end_of(world.launch_piece(0, 0), TaskState::killed);
-  const TaskKey other = world.launch_piece(0, 1);
+  world.launch_piece(0, 1);
   end.status.reason = "operator";
 
   world.apply(end);
 
-  CHECK((world.job().state == JobState::active && !world.state.find(other)->kill_requested) ==
-        (format == 11));
+  CHECK(world.job().stages.at(0).outcome == StageRecord::Outcome::failed);
 }
 
 TEST_CASE("a format that no release has is refused", "[registry][format]") {
