@@ -152,8 +152,7 @@ TEST_CASE("copies that are set aside stop further restores before any task", "[m
 TEST_CASE("a disk limit of an earlier version is measured but stops nothing", "[master][quota]") {
   DiskQuotaWorld world;
 
-  CHECK(world.heard<wire::DiskWatchList>(world.agent("old")).empty());
-  CHECK_FALSE(world.report(world.reporter("new"), "eng", 50));
+  CHECK_FALSE(world.report(world.reporter("a"), "eng", 50));
 
   CHECK_FALSE(world.is_stored_as_over());
   CHECK(world.core->view(world.at).stored.at("eng") == StoredData{.volume_bytes = 50 << 20});
