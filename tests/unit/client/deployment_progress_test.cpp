@@ -55,24 +55,10 @@ TEST_CASE("scaling waits for a deployment, unless that waits for people", "[clie
 
 TEST_CASE("the failure of an earlier version does not count for the next command",
           "[client][services]") {
-  ServiceRecord before = service_with(2, {}).record;
-  before.deployment = deployment_to(2, DeploymentState::rolled_back);
-
-  // The good file again: its version serves already.
-  CHECK_FALSE(infer_deploy(before, before).is_deploying);
   wire::ServiceRow row = service_with(2, {.wanted = 2, .running = 2, .ready = 2});
-  row.record.deployment = before.deployment;
+  row.record.deployment = deployment_to(2, DeploymentState::rolled_back);
   CHECK(progress_of(row, {}).outcome == DeploymentOutcome::reached);
   CHECK(progress_of(row, {.instances = 2}).outcome == DeploymentOutcome::reached);
-  // Also while it is still being rolled back.
-  before.deployment->state = DeploymentState::rolling_back;
-  CHECK_FALSE(infer_deploy(before, before).is_deploying);
-
-  ServiceRecord now = before;
-  now.deployment = deployment_to(3, DeploymentState::running, 2);
-  CHECK(infer_deploy(before, now).version == 3u);
-  CHECK(infer_deploy(now, now).version == 3u);  // It was being deployed already.
-  CHECK(infer_deploy(std::nullopt, now).version == 3u);
 }
 
 TEST_CASE("a deployment ends with its own result", "[client][services]") {

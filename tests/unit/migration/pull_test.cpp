@@ -22,7 +22,6 @@ struct PulledSource {
   ~PulledSource() { remove_mirrored(base); }
 
   Result<wire::AdminBody> serve(const wire::AdminBody& request) {
-    if (request.is<wire::ControlExec>()) return probed;
     if (const auto* start = request.get_if<wire::StartVolumeOperation>()) {
       channel.emplace([this] {
         ++changes;
@@ -43,8 +42,8 @@ struct PulledSource {
   }
 
   // Makes two passes, between which the volume changes.
-  Result<bool> copy() {
-    Result<bool> result = false;
+  Result<void> copy() {
+    Result<void> result;
     {
       SyncPull pull(
           [this](const wire::AdminBody& request, const SyncPull::OnResponse& respond) {
@@ -54,7 +53,7 @@ struct PulledSource {
           "data", base + "/copy");
       result = pull.connect();
       for (const bool is_last : {false, true}) {
-        if (!result || !*result) break;
+        if (!result) break;
         std::ofstream(base + "/volumes/data/log", std::ios::app)
             << std::string(1'200'000, static_cast<char>(requests));
         if (const auto done = pull.pass(is_last); !done) result = done.error();
@@ -69,7 +68,6 @@ struct PulledSource {
 
   // Each pass syncs its whole file system, which is quick only in memory.
   std::string base = "/dev/shm/cluster-pull-XXXXXX";
-  Result<wire::AdminBody> probed = wire::AdminBody(wire::VolumeOperationStatus{});
   Result<HeldVolumes> held = HeldVolumes();
   int requests = 0;
   int lost = 0;  // The number of the request whose response is lost.
@@ -80,7 +78,7 @@ struct PulledSource {
 
 TEST_CASE("a pull fails if any response is lost, and the next one completes the copy", "[moves]") {
   PulledSource whole;
-  REQUIRE(whole.copy().value());
+  REQUIRE(whole.copy().has_value());
   REQUIRE(whole.is_equal());
   for (int lost = 1; lost < whole.requests; ++lost) {  // Nobody awaits the last, which closes.
     CAPTURE(lost);
@@ -89,7 +87,7 @@ TEST_CASE("a pull fails if any response is lost, and the next one completes the 
 
     REQUIRE_FALSE(source.copy().has_value());
 
-    REQUIRE(source.copy().value());
+    REQUIRE(source.copy().has_value());
     REQUIRE(source.is_equal());
   }
 }
@@ -99,19 +97,6 @@ TEST_CASE("the last pass of a pull fails while a task uses the volume", "[moves]
   source.held = Error{Errc::permission, "a running task uses it"};
 
   CHECK(source.copy().error().code == Errc::permission);
-}
-
-TEST_CASE("a pull sends an older agent nothing but the probe", "[moves]") {
-  for (const Result<wire::AdminBody>& response : std::vector<Result<wire::AdminBody>>{
-           wire::AdminBody(wire::Done{}), Error{Errc::not_found, ""},
-           Error{Errc::permission, ""}}) {
-    PulledSource source;
-    source.probed = response;
-
-    CHECK_FALSE(source.copy().value());
-
-    CHECK(source.requests == 1);
-  }
 }
 
 }  // namespace
