@@ -301,7 +301,7 @@ class Messages(Tree):
     def test_only_one_file_may_search_a_message(self):
         for code in 'task.why.starts_with("waits")', "error.context.find(mark)", 'status.message == "it ended"':
             self.put("src/base/a.cpp", code)
-            self.put(messages.SENTENCES, code)
+            self.put("src/base/reasons/sentences.cpp", code)
             self.put("src/base/b.cpp", 'error.reason == reasons::no_agents && name.starts_with("web")')
             self.expect(messages.check(self.root), "src/base/a.cpp:1")
 
