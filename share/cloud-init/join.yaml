@@ -27,7 +27,7 @@ write_files:
       done
       exit 1
 packages: ["openssl", "ca-certificates", "tzdata", "curl", "skopeo", "uidmap", "slirp4netns", "haproxy", "nftables",
-           "iptables", "iproute2", "containernetworking-plugins", "wireguard-tools", "zstd", "xz-utils",
-           "bzip2", "libarchive-tools"]
+           "iptables", "iproute2", "containernetworking-plugins", "wireguard-tools", "zstd", "xz-utils", "bzip2",
+           "libarchive-tools"]
 runcmd:
   - [/usr/local/sbin/cluster-join]

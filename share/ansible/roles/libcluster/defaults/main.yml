@@ -6,5 +6,5 @@ libcluster_options: []
 libcluster_directory: /var/lib/cluster/node
 # Agents use these programs for images, networks and volumes.
 libcluster_packages: ["openssl", "ca-certificates", "tzdata", "curl", "skopeo", "uidmap", "slirp4netns", "haproxy",
-                      "nftables", "iptables", "iproute2", "containernetworking-plugins", "wireguard-tools",
-                      "zstd", "xz-utils", "bzip2", "libarchive-tools"]
+                      "nftables", "iptables", "iproute2", "containernetworking-plugins", "wireguard-tools", "zstd",
+                      "xz-utils", "bzip2", "libarchive-tools"]
