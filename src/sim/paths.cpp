@@ -90,7 +90,7 @@ Paths rare_paths(WorkloadKind workload) {
               "a task ended as failed, launch_failed",
               "a task ended as failed, unhealthy",
               "a task ended as finished",
-              "a task ended as killed",
+              "a task ended as killed, framework",
               "a task ended as lost, agent_lost",
               "a task ended as lost, supervisor_died",
               "an agent could not start tasks",

@@ -27,6 +27,7 @@ const TaskKey key{FrameworkId("f"), TaskId("t")};
 // A state with one launched task, and the checker that has seen its entries.
 struct Launched {
   Launched() {
+    apply(state.raise_to_served());
     apply(RegisterFramework{{.id = key.framework, .name = "f"}});
     apply(RegisterAgent{{.id = AgentId("a"), .hostname = "a"}});
     apply(LaunchTask{{.key = key, .agent = AgentId("a")}});
@@ -37,7 +38,9 @@ struct Launched {
     checker.on_entry(at, events, state);
   }
   void end(TaskState how) {
-    apply(EndTask{.key = key, .status = {.task = key.task, .state = how, .sequence = 3}});
+    TaskStatus status{.task = key.task, .state = how, .sequence = 3};
+    if (how == TaskState::killed) status.reason = "framework";
+    apply(EndTask{.key = key, .status = status});
   }
   std::string violation() const { return checker.violation().value_or(""); }
 
