@@ -107,7 +107,7 @@ void MasterNode::begin(const MasterNodeOptions& options) {
                             .partition_timeout = options.partition_timeout,
                             .agent_loss_burst_percent = options.agent_loss_burst_percent,
                             .offer_timeout = options.offer_timeout,
-                            .format_agreement_max = std::chrono::seconds(20),
+                            .format_agreement_max = std::chrono::seconds(2),
                             .serves_tasks = options.leads_tasks,
                             .secrets = options.secrets,
                             .own_token = random_token(),
