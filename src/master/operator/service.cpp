@@ -9,6 +9,7 @@
 #include "api/model/format.hpp"
 #include "api/pki/signer.hpp"
 #include "api/wire/backup_messages.hpp"
+#include "api/wire/service_messages.hpp"
 #include "api/wire/task_messages.hpp"
 #include "base/metrics/metrics.hpp"
 #include "master/authority/documents.hpp"
@@ -89,6 +90,12 @@ void propose_job_stops(master::MasterDriver& driver, const std::vector<StopJob>&
       if (core != nullptr) effects.propose(stop);
     });
   }
+}
+
+// A job keeps the defaults of the format in which it was submitted.
+bool comes_before_format(const ClusterState& state, const wire::AdminBody& body) {
+  return (body.is<wire::SubmitJobRequest>() || body.is<wire::DeployRequest>()) &&
+         state.format() < registry::format_newest() && !state.has_earlier_permissions();
 }
 
 }  // namespace
@@ -188,6 +195,12 @@ void Service::handle(Request request, Reply reply) {
                                         master::Effects& effects) mutable {
     if (!core || !requests_) return reply(wire::AdminRedirect{parts_.master.leader()});
     if (handover_.is_expected()) return reply(wire::AdminRedirect{});
+    if (comes_before_format(parts_.registry.state(), request.body)) {
+      return reply(wire::Failure{{Errc::overloaded,
+                                  "a new cluster takes jobs once all its masters have agreed on "
+                                  "the format of their state; start those that are down, or "
+                                  "remove them"}});
+    }
     const Caller sender = request.caller;
     const auto caller = parts_.master.identify(sender);
     if (caller && requests_->replay(request, *caller, reply)) return;
