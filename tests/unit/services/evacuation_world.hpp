@@ -144,6 +144,7 @@ struct EvacuationWorld : ServiceWorld {
       VolumeClaim claim{.role = "*"};
       if (const VolumeHome* home = find_home(homes.of(spec.service).volumes, index, name))
         claim = claim_of(*home, {}, "*", {});
+      claim.creator = spec.service.empty() ? spec.id.value() : spec.service;
       const bool exists = disk.contains(name);
       const auto admitted = admit_claim(name, claim, {disk[name].identity, exists});
       if (!admitted) FAIL(name << ": " << admitted.error().context);
