@@ -24,7 +24,7 @@ cluster: no service web
 
 Every error has a code, and some have a reason too. A task that has ended for a cause that is not listed has the word of
 its field `reason` as the name, such as `memory_limit`. Expect new names and values in later versions. A value is missing
-if it is not known, and masters of version 1.0 give only some reasons.
+if it is not known.
 """
 ROW = re.compile(r"// ---- (.*) ----|((?:^// .*\n)+)inline constexpr \S+ (\w+)\{([^}]*(?:\}[^}]*)*?)\};$", re.M)
 
