@@ -21,7 +21,7 @@ import compile_commands
 import tree
 
 PROGRAM = shutil.which("clang-tidy-19") or shutil.which("clang-tidy")
-# It names a commit for which the checks `tidy` and `edited` have passed in CI.
+# It names a commit for which the checks `tidy` and `edited` have passed.
 PASSED_FILE = "tools/check.d/tidy_passed.txt"
 # clang 19 rejects two operators of Cap'n Proto 0.9. The checks run nevertheless.
 FOREIGN_ERROR = re.compile(r"\S*/capnp/blob\.h:.*invalid operands")
