@@ -50,7 +50,7 @@ struct VolumeFork {
   friend bool operator==(const VolumeFork&, const VolumeFork&) = default;
 };
 
-// What the leader has noted about a history, beside its backups.
+// Holds the notes that the leader keeps about a history, beside its backups.
 struct VolumeBackupNotes {
   VolumeBackupObstacle obstacle = VolumeBackupObstacle::none;  // The kind of its `problem`.
   std::string full_agent{};

@@ -344,7 +344,7 @@ wire::MasterStatus Service::status_for(const Caller& sender) {
                             .process = options_.process,
                             .http = http_,
                             .format = state.format()};
-  status.knows_await_reader = true;
+  status.knows_await_reader = true;  // Only for 1.1.0: its clients read this. Delete it.
   // Only for 1.1.0: delete `has_receipts`. A leader of 1.1.0 may serve an earlier format.
   status.has_receipts = state.format() >= registry::format_oldest_served;
   if (const auto failure = replog::why_stopped(parts_.log)) {
