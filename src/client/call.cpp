@@ -45,6 +45,16 @@ Error unsupported_release(const wire::MasterStatus& status, const std::optional<
                       at, for_terminal(status.version), or_node)};
 }
 
+// One status tells the connection both the masters' release and the format of their state.
+Result<void> note_status(Connection& connection, const wire::MasterStatus& status,
+                         const std::optional<Endpoint>& socket) {
+  if (connection.must_check_release() && status.now == WallTime())
+    return unsupported_release(status, socket);
+  if (status.format > connection.format()) connection.format() = status.format;
+  connection.must_check_release() = false;
+  return {};
+}
+
 struct ForwardStop {
   std::stop_source* to;
   void operator()() const { to->request_stop(); }
@@ -243,17 +253,18 @@ Op<void> Call::check_release(Call call, Duration timeout) {
     // After a refusal, the request is sent too, so that the error and the audit log name it.
     co_return admin::is_transient(status.error().code) ? status.error() : Result<void>();
   }
-  if (status->now == WallTime()) co_return unsupported_release(*status, call.socket());
-  call.state_->connection->must_check_release() = false;
-  co_return Result<void>();
+  co_return note_status(*call.state_->connection, *status, call.socket());
 }
 
 Op<std::uint32_t> Call::read_format(Call call, std::uint32_t wanted) {
-  std::atomic<std::uint32_t>& known = call.state_->connection->format();
-  if (known >= wanted) co_return known.load();
-  const auto status = co_await call.ask<wire::MasterStatus>(wire::GetStatus());
+  const std::uint32_t known = call.state_->connection->format();
+  if (known >= wanted) co_return known;
+  admin::Envelope envelope{.body = wire::GetStatus()};
+  Response<wire::MasterStatus> asked(call.send(std::move(envelope)));
+  const auto status = co_await asked;
   if (!status) co_return status.error();
-  if (status->format > known) known = status->format;
+  const auto noted = note_status(*call.state_->connection, *status, call.socket());
+  if (!noted) co_return noted.error();
   co_return status->format;
 }
 

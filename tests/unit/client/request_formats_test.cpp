@@ -12,8 +12,10 @@ namespace {
 struct ScriptedMaster {
   Client connect(Duration timeout) {
     const Interceptor respond = [this](const admin::Envelope& request, calls::Backend&) {
-      if (request.body.is<wire::GetStatus>())
+      if (request.body.is<wire::GetStatus>()) {
+        ++status_requests;
         return Op<wire::AdminBody>::ready(wire::AdminBody(status));
+      }
       const std::size_t number = arrived++;
       return Op<wire::AdminBody>::ready(
           number < errors.size() ? errors[number] : Error{Errc::failed, "it has arrived"});
@@ -31,6 +33,7 @@ struct ScriptedMaster {
       .version = "1.1.0", .format = 4, .now = WallTime(std::chrono::hours(1))};
   std::vector<Error> errors;
   std::atomic<std::size_t> arrived = 0;
+  std::atomic<std::size_t> status_requests = 0;
   Runtime threads = Runtime::threads({.security = Insecure{}});
 };
 
@@ -76,6 +79,18 @@ TEST_CASE("a client holds a request back until the masters know it", "[client][d
 
   master.status.format = 13;
   CHECK(error_of(client.plan(spec)).context == "it has arrived");
+}
+
+TEST_CASE("one status tells a client the masters' release and format", "[client][descriptors]") {
+  ScriptedMaster master;
+  master.status.format = 13;
+  const Client client = master.connect(std::chrono::minutes(1));
+  JobSpec spec = value_of(JobSpec::parse("name = 'web'\nkind = 'service'\nshell = 'true'"));
+  spec.service_settings.deployment.in_place = true;
+
+  CHECK(error_of(client.plan(spec)).context == "it has arrived");
+
+  CHECK(master.status_requests == 1);
 }
 
 }  // namespace
