@@ -36,14 +36,14 @@ bool is_for_discovery(const ClusterState& state, const Caller& caller,
 
 bool is_for_ingress(const ClusterState& state, const Caller& caller,
                     const wire::GetInstances& request) {
-  return request.exposed && request.routes && !request.addressed &&
+  return request.exposed && !request.addressed &&
          registry::AccessControl(state).allows(caller, Right::ingress, {});
 }
 
 bool needs_no_view(const ClusterState& state, const Caller& caller,
                    const wire::GetInstances& request) {
   // All services are the owner's then, and so is an agent that answers DNS queries about them.
-  const bool is_owners_agent = state.grants().empty() && is_agent(caller) && !request.routes;
+  const bool is_owners_agent = state.grants().empty() && is_agent(caller) && !request.exposed;
   return is_owners_agent || is_for_agent(caller, request) || is_for_ingress(state, caller, request);
 }
 
@@ -167,7 +167,7 @@ std::vector<InstanceAnswer> InstanceWaits::answer_due(Time now, const InstanceSo
     std::vector<Reply> replies;
   };
   // Clients that see everything share the answers.
-  std::map<std::tuple<std::string, bool, bool, bool, bool>, Listed> lists;
+  std::map<std::tuple<std::string, bool, bool, bool>, Listed> lists;
   std::vector<InstanceAnswer> answers;
   const registry::AccessControl access(state_);
   // A request between two rounds must not postpone the next one, or waiting clients would starve.
@@ -179,7 +179,7 @@ std::vector<InstanceAnswer> InstanceWaits::answer_due(Time now, const InstanceSo
     wait.is_new = wait.has_changed = false;
 
     const auto key = std::tuple(wait.request.service, wait.request.addressed, wait.request.exposed,
-                                wait.request.routes, wait.request.changes);
+                                wait.request.changes);
     const registry::CallerRights rights = needs_no_view(state_, wait.caller, wait.request)
                                               ? registry::CallerRights::everything()
                                               : access.rights_of(wait.caller);

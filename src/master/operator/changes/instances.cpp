@@ -97,7 +97,7 @@ void Instances::on(Request request, Reply reply) {
       ingresses_.on(host_.now(), *get.ingress);
     return reply(wire::InstanceRows{});
   }
-  if (get.routes && get.wait == Duration::zero()) {
+  if (get.exposed && get.wait == Duration::zero()) {
     reply = [reply = std::move(reply), all = ingresses_.list(host_.now())](wire::AdminBody body) {
       if (body.is<wire::InstanceRows>()) body.get<wire::InstanceRows>().ingresses = all;
       reply(std::move(body));

@@ -124,7 +124,7 @@ wire::AdminBody answer_task_query(const View& view, const wire::GetTask& request
 RequestNeeds needs_for(const Context& context, const wire::GetInstances& get) {
   if (needs_no_view(context.state, context.request.caller, get)) return {};
   // The denial advises the narrower of the two rights that would do.
-  if (get.exposed && get.routes && !get.addressed && is_agent(context.request.caller) &&
+  if (get.exposed && !get.addressed && is_agent(context.request.caller) &&
       !registry::AccessControl(context.state)
            .rights_of(context.request.caller)
            .allows_some(Right::view))

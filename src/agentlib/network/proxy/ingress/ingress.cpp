@@ -272,10 +272,6 @@ void Ingress::publish() {
 
 bool Ingress::apply(const wire::InstanceRows& instances) {
   const std::lock_guard lock(mutex_);
-  if (instances.exposed.empty() && !instances.rows.empty()) {
-    complain("no news of published services", "the leading master", "its version is too old");
-    return false;
-  }
   wanted_ = choose_services(instances, settings_.places);
   publish();
   if (const auto stored = stored_.store(instances); !stored)
