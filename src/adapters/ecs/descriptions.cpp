@@ -9,6 +9,7 @@
 #include "base/check.hpp"
 #include "base/task/task_ports.hpp"
 #include "cluster/project_names.hpp"
+#include "formats/ecs_records/ecs_records.hpp"
 
 namespace cluster::ecs {
 namespace {
@@ -19,18 +20,14 @@ std::string last_status(const TaskInfo& task) {
   return task.state == TaskState::running ? "RUNNING" : "PENDING";
 }
 
-// Records of release 1.0 do not say which containers have checks.
-bool is_checked(const Json& container) {
-  return container.contains("checked") ? field(container, "checked") == true
-                                       : text_in(container, "native").empty();
-}
+bool is_checked(const Json& container) { return field(container, "checked") == true; }
 
 // The command of a service has a liveness check. All other checks make up the task's readiness.
 std::string container_health(const Json& container, const TaskInfo& task, const Json& fixed) {
   if (!is_checked(container)) return "UNKNOWN";
   const std::string name = text_in(container, "native");
   if (task.detail.values.contains("check") &&
-      (task.detail.value("container") == name || !container.contains("checked")))
+      (task.detail.value("container") == name || field(container, "reportsAllChecks") == true))
     return "UNHEALTHY";
   const bool has_liveness = name.empty() && text_in(fixed, "group").starts_with("service:");
   if (has_liveness && task.healthy == false) return "UNHEALTHY";
@@ -188,7 +185,8 @@ bool is_stopping(const TaskInfo& task) {
 }
 
 Json task_json(const ClusterName& cluster, const std::string& id,
-               const TaskDescription& description, const Json& fixed) {
+               const TaskDescription& description, const Json& stored) {
+  const Json fixed = current_task_record(stored);
   const TaskInfo& task = description.info;
   Json json = {{"taskArn", cluster.arn("task", id)},
                {"clusterArn", cluster.arn()},

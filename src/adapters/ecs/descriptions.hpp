@@ -24,9 +24,9 @@ struct ClusterName {
   std::string arn(std::string_view kind = "cluster", const std::string& id = {}) const;
 };
 
-// `fixed` is `Launch::task`, with a "stoppedReason" if a user has stopped the task.
+// `stored` is `Launch::task`, with a "stoppedReason" if a user has stopped the task.
 Json task_json(const ClusterName&, const std::string& id, const TaskDescription&,
-               const Json& fixed);
+               const Json& stored);
 bool is_stopping(const TaskInfo&);
 
 // Returns the version that the service has or moves to; null if ECS did not define it.

@@ -9,6 +9,7 @@
 #include "base/task/task_ports.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/rules.hpp"
+#include "formats/ecs_records/ecs_records.hpp"
 
 namespace cluster::ecs {
 namespace {
@@ -60,12 +61,8 @@ Json with_overrides(Json definition, ObjectReader& parameters) {
   return definition;
 }
 
-// Earlier versions ignored `cpuArchitecture` and recorded no required attribute. Their definitions
-// keep running on any agent.
-ConvertedDefinition convert_registered(Json definition, Findings& findings) {
-  if (definition.contains("runtimePlatform") && list_in(definition, "requiresAttributes").empty())
-    definition.erase("runtimePlatform");
-  return convert_definition(definition, "/taskDefinition", findings);
+ConvertedDefinition convert_registered(const Json& definition, Findings& findings) {
+  return convert_definition(current_definition(definition), "/taskDefinition", findings);
 }
 
 // Tasks go to the data of their shared volumes, unless they must run on different or given agents.

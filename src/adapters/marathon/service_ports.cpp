@@ -4,6 +4,7 @@
 
 #include "adapters/marathon/pages.hpp"
 #include "cluster/project_names.hpp"
+#include "formats/marathon_records/marathon_records.hpp"
 
 namespace cluster::marathon {
 namespace {
@@ -86,17 +87,10 @@ std::set<std::uint32_t> service_ports_elsewhere(const Reading& reading) {
 
 std::set<std::uint32_t> assigned_ports_of(const App* current) {
   if (current == nullptr || current->is_foreign) return {};
-  const Json noted = definition_of(*current->version, ports_note);
+  const Json note = current_ports_note(*current);
   std::set<std::uint32_t> ports;
-  if (noted.is_object() && noted.contains("ports")) {
-    for (const Json& port : noted["ports"]) {
-      if (port.is_number_unsigned()) ports.insert(port.get<std::uint32_t>());
-    }
-    return ports;
-  }
-  // An earlier version did not say it.
-  for (const std::uint32_t port : service_ports(current->definition)) {
-    if (port >= service_port_first && port <= service_port_last) ports.insert(port);
+  for (const Json& port : note["ports"]) {
+    if (port.is_number_unsigned()) ports.insert(port.get<std::uint32_t>());
   }
   return ports;
 }

@@ -2,15 +2,14 @@
 
 #include <algorithm>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "api/model/image_volumes.hpp"
 #include "api/model/job_network.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "api/model/restart_policy.hpp"
-#include "base/task/docker_socket.hpp"
 #include "base/task/task_memory.hpp"
+#include "formats/service_specs/service_specs.hpp"
 #include "master/state/task_volumes.hpp"
 
 namespace cluster::jobs {
@@ -102,16 +101,6 @@ StageSpec container_of(StageSpec stage) {
   return stage;
 }
 
-bool is_same_container(const StageSpec& old, StageSpec next) {
-  // Release 1.0 drops Docker's socket from a Compose file.
-  if (!old.settings.identity && std::erase_if(next.settings.volumes, is_docker_socket) > 0) {
-    next.settings.identity = false;
-    next.settings.identity_lifetime = {};
-    next.settings.submitter = {};
-  }
-  return container_of(old) == container_of(std::move(next));
-}
-
 }  // namespace
 
 bool passes_files_on(const ClusterState& state, const ServiceRecord& service) {
@@ -124,7 +113,8 @@ bool passes_files_on(const ClusterState& state, const ServiceRecord& service) {
   if (old == nullptr || fresh == nullptr) return false;
   const StageSpec& next = fresh->spec.stages.front();
   if (!next.settings.keep_files || next.settings.gang) return false;
-  return is_same_container(old->spec.stages.front(), next);
+  const StageSpec& before = old->spec.stages.front();
+  return container_of(before) == container_of(comparable_with(before, next));
 }
 
 AgentId agent_with_files(const ClusterState& state, const JobRecord& job, std::uint32_t index,

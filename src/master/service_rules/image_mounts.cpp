@@ -7,6 +7,7 @@
 #include "api/model/colocation.hpp"
 #include "api/model/image_volumes.hpp"
 #include "cluster/project_names.hpp"
+#include "formats/service_specs/service_specs.hpp"
 #include "master/jobs/colocations.hpp"
 
 namespace cluster::services {
@@ -40,15 +41,7 @@ std::set<std::string> image_mount_targets(const wire::DeployRequest& request,
            find_home(recorded, 0, image_volume_name(request.job, path)) != nullptr;
   };
   std::set<std::string> targets = unmounted_volumes(paths, tasks);
-  // Earlier versions created volumes at these paths, whatever the image declared.
-  for (const std::string& path :
-       unmounted_volumes({"/data/db", "/data", "/var/lib/mysql", "/var/lib/postgresql"}, tasks)) {
-    if (!exists(path)) continue;
-    std::erase_if(targets, [&](const std::string& one) {
-      return is_mounted_within(one, path) && !exists(one);
-    });
-    targets.insert(path);
-  }
+  jobs::keep_earlier_image_mounts(tasks, exists, targets);
   return targets;
 }
 

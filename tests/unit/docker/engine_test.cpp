@@ -152,6 +152,22 @@ TEST_CASE("a container of an earlier version stays usable and gains no privilege
   CHECK_FALSE(convert_stored_container(record, "c"));
 }
 
+TEST_CASE("a container of an earlier version gains no options that were ignored", "[engine]") {
+  const auto stage_of = [](const std::string& fields) {
+    const std::string body = R"({"Image": "a", "Cmd": ["sh"], )" + fields + "}";
+    const Json record = marathon::parse_json(R"({"body": )" + body + "}").value();
+    return convert_stored_container(record, "c").value().job.stages.front();
+  };
+  const std::string on_host = R"("NetworkingConfig": {"EndpointsConfig": {"host": {}}})";
+  const std::string search = R"("HostConfig": {"DnsSearch": ["test"]})";
+  const StageSpec plain = stage_of(R"("HostConfig": null)");
+
+  CHECK(plain.settings.init);
+  CHECK(stage_of(R"("domainname": "d", "hostconfig": {"dnsoptions": ["ndots:2"]})") == plain);
+  CHECK(stage_of(on_host + ", " + search) == stage_of(on_host));
+  CHECK_FALSE(stage_of(search) == plain);
+}
+
 TEST_CASE("changes of an image are read as in a Dockerfile", "[engine]") {
   const auto config = with_image_changes({}, {"ENV A one two\nenv B=\"${A}!\" C='$A'", "CMD a b"});
   CHECK(texts_at(config.value(), "Env") == EngineWords{"A=one two", "B=one two!", "C=$A"});

@@ -6,6 +6,7 @@
 #include "adapters/ecs/launch.hpp"
 #include "adapters/ecs/signature.hpp"
 #include "cluster/text.hpp"
+#include "formats/ecs_records/ecs_records.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::ecs {
@@ -163,6 +164,33 @@ TEST_CASE("records expire a day after their change, unless their object exists",
                  [](const std::string& key) { return key == "task/live"; });
 
   CHECK(records.values == kept);
+}
+
+TEST_CASE("the main container reports all checks of a task whose record names none", "[ecs]") {
+  Json stored = parse_object(R"({"containers": [
+    {"name": "app", "native": ""}, {"name": "proxy", "native": "proxy"}]})");
+  const TaskInfo failing{.state = TaskState::running,
+                         .detail = {"unhealthy", {{"check", "ready"}, {"container", "proxy"}}}};
+  const auto health = [&] {
+    const Json task = task_json({}, "t", {.info = failing}, stored);
+    std::string all = text_in(task, "healthStatus");
+    for (const Json& one : list_in(task, "containers")) all += " " + text_in(one, "healthStatus");
+    return all;
+  };
+
+  CHECK(health() == "UNHEALTHY UNHEALTHY UNKNOWN");
+  for (Json& container : stored["containers"]) container["checked"] = true;
+  CHECK(health() == "UNHEALTHY UNKNOWN UNHEALTHY");
+}
+
+TEST_CASE("a service that was stored without a count says so in an event", "[ecs]") {
+  Json service = parse_object(R"({"createdAt": 7, "events": []})");
+
+  add_noted_events(Json::object(), "s", service);
+  add_noted_events(parse_object(R"({"lacksCount": true})"), "s", service);
+
+  CHECK(service == parse_object(R"json({"createdAt": 7, "events": [{"id": "s/count", "createdAt": 7,
+    "message": "(service s) was created without desiredCount, so with no tasks."}]})json"));
 }
 
 TEST_CASE("a stored definition runs although it could not be registered again", "[ecs]") {

@@ -3,6 +3,7 @@
 
 #include "adapters/marathon/events.hpp"
 #include "adapters/marathon/pages.hpp"
+#include "adapters/marathon/service_ports.hpp"
 #include "api/model/format.hpp"
 #include "master/service_rules/changes.hpp"
 #include "tests/catch.hpp"
@@ -513,6 +514,25 @@ TEST_CASE("an app whose role had no effect gets it only when its roles change",
   };
   CHECK(role_after(R"({"cmd": "y", "acceptedResourceRoles": ["*"]})") == "*");
   CHECK(role_after(R"({"acceptedResourceRoles": ["*", "eng"]})") == "eng");
+}
+
+TEST_CASE("without a note, an app's ports in the automatic range count as assigned",
+          "[gateway][marathon]") {
+  const bool has_note = GENERATE(false, true);
+  World world;
+  world.run([&](const Reading& reading) {
+    Plan plan =
+        plan_new_app(reading, Json::parse(R"({"id": "a", "cmd": "x", "ports": [0, 15000, 25000]})"),
+                     world.options());
+    auto* deploy = std::get<Changes>(plan).requests.front().get_if<wire::DeployRequest>();
+    if (!has_note) REQUIRE(deploy->settings.notes.erase(ports_note) == 1);
+    return plan;
+  });
+
+  std::set<std::uint32_t> expected{10'000};
+  if (!has_note) expected.insert(15'000);
+  CHECK(world.read(
+      [&](const Reading& now) { return assigned_ports_of(now.find("/a")) == expected; }));
 }
 
 TEST_CASE("apps that can serve during a deployment have a stop delay", "[gateway][marathon]") {

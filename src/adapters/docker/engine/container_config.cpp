@@ -14,6 +14,7 @@
 #include "api/model/service_volumes.hpp"
 #include "base/task/task_memory.hpp"
 #include "cluster/rules.hpp"
+#include "formats/docker_records/docker_records.hpp"
 
 namespace cluster::docker {
 namespace {
@@ -128,21 +129,15 @@ container::ContainerOptions read_container_options(ObjectReader& in, ObjectReade
   return options;
 }
 
-void apply_container_options(ObjectReader& in, ObjectReader& host, bool is_earlier,
+void apply_container_options(ObjectReader& in, ObjectReader& host, container::ProcessModel model,
                              StageSpec& stage) {
   using container::Option;
   container::ContainerOptions options = read_container_options(in, host);
+  options.model = model;
   options.has_gpus = stage.resources.scalar("gpus") > Scalar();
   if (options.runtime == "nvidia" && !options.has_gpus) {
     host.refuse("Runtime", "is nvidia, but the container has no GPUs; add --gpus N");
     options.runtime.clear();
-  }
-  if (is_earlier) {
-    options.model = container::ProcessModel::native;
-    options.init = true;
-    options.domainname.clear();
-    options.dns_options.clear();
-    if (stage.settings.network.mode == NetworkMode::host) options.dns_search.clear();
   }
   marathon::report_losses(
       container::apply_options(options, stage.settings, stage.command.environment),
@@ -231,14 +226,11 @@ void read_anonymous_volumes(ObjectReader& in, const std::string& id, TaskSetting
   for (const auto& entry : paths->items()) add_anonymous_volume(id, entry.key(), settings);
 }
 
-Result<ContainerConfig> read_container_body(const Json& given, const std::string& id,
-                                            bool is_earlier) {
-  const Json body =
-      canonical_body("/containers/create", given);  // Older records are as clients sent them.
+Result<ContainerConfig> read_container_body(const ContainerBody& body, const std::string& id) {
   ContainerConfig config;
   StageSpec& stage = config.job.stages.emplace_back(StageSpec{.name = "main"});
   Findings findings;
-  ObjectReader in(body, "", findings);
+  ObjectReader in(body.json, "", findings);
   ObjectReader host(in, "HostConfig");
   read_container_program(in, stage);
   take_container_constraints(stage);
@@ -250,12 +242,12 @@ Result<ContainerConfig> read_container_body(const Json& given, const std::string
   for (const VolumeMount& mount : stage.settings.volumes) {
     if (is_own_volume(id, mount)) config.volumes[mount.source]["Status"] = {{"Anonymous", true}};
   }
-  apply_container_options(in, host, is_earlier, stage);
+  apply_container_options(in, host, body.model, stage);
   host.skip({"ConsoleSize", "ContainerIDFile"});
   host.finish();
   in.finish();
-  if (is_earlier) findings.clear();
-  auto warnings = warnings_of(body, findings);
+  if (!body.is_strict) findings.clear();
+  auto warnings = warnings_of(body.json, findings);
   if (!warnings) return warnings.error();
   config.warnings = *std::move(warnings);
   return config;
@@ -323,11 +315,11 @@ EndpointConfig read_endpoint(ObjectReader& parent, const std::string& field) {
 }
 
 Result<ContainerConfig> convert_container(const Json& body, const std::string& id) {
-  return read_container_body(body, id, false);
+  return read_container_body({.json = canonical_body("/containers/create", body)}, id);
 }
 
 Result<ContainerConfig> convert_stored_container(const Json& record, const std::string& id) {
-  return read_container_body(json_at(record, "body"), id, !record.contains("image_user"));
+  return read_container_body(current_container_body(record), id);
 }
 
 }  // namespace cluster::docker

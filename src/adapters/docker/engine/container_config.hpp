@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "adapters/container/container_options.hpp"
 #include "adapters/docker/engine/container.hpp"
 #include "adapters/docker/resources/attachments.hpp"
 #include "cluster/job_spec.hpp"
@@ -15,6 +16,13 @@ struct EndpointConfig {
   std::vector<std::string> aliases{};
   std::string mac_address{};
   Json options = Json::object();  // Links and DriverOpts.
+};
+
+// The body of /containers/create with canonical keys, and the rules by which it is converted.
+struct ContainerBody {
+  Json json{};
+  container::ProcessModel model = container::ProcessModel::docker;
+  bool is_strict = true;  // False: what cannot be honoured is ignored without a warning.
 };
 
 struct ContainerConfig {
@@ -31,8 +39,7 @@ Json with_image_defaults(Json body, const Json& image, const std::string& id);
 
 // `body` has the image's defaults. Fails for fields that are set and cannot be honoured.
 Result<ContainerConfig> convert_container(const Json& body, const std::string& id);
-// Converts the record at `container_config_key`. A container of an earlier version keeps its init
-// process and its user namespace, and the options that were ignored then are not refused now.
+// Converts the record at `container_config_key`.
 Result<ContainerConfig> convert_stored_container(const Json& record, const std::string& id);
 
 // Reads an entry of EndpointsConfig.

@@ -15,6 +15,7 @@
 #include "base/reasons/reasons.hpp"
 #include "base/task/permitted_host_users.hpp"
 #include "base/text/signal_name.hpp"
+#include "formats/docker_records/docker_records.hpp"
 
 namespace cluster::docker {
 namespace {
@@ -206,12 +207,9 @@ Result<JobSpec> stored_job_of(const Scope& scope, const Container& container) {
   if (!config) return config.error();
   TaskSettings& settings = config->job.stages.front().settings;
   settings.image = text_at(*stored, "image");
-  if (!settings.user.empty() && !stored->contains("image_user")) {  // An earlier version stored it.
-    if (const auto image = find_image(scope, container.image_id))
-      (*stored)["image_user"] = text_at(json_at(*image, "config"), "User");
-  }
   // With `host_users`, a named user needs the right `run-as`.
-  if (settings.user == text_at(*stored, "image_user")) settings.user.clear();
+  if (!settings.user.empty() && settings.user == image_user_of(scope, *stored, container.image_id))
+    settings.user.clear();
   return std::move(config->job);
 }
 

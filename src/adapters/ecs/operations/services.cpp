@@ -10,6 +10,7 @@
 #include "base/bytes/sha256.hpp"
 #include "base/task/task_ports.hpp"
 #include "cluster/rules.hpp"
+#include "formats/ecs_records/ecs_records.hpp"
 
 namespace cluster::ecs {
 namespace {
@@ -165,13 +166,7 @@ Result<Json> describe_service(const EcsCluster& cluster, const std::string& name
   auto events = events_of(cluster, name, json);
   if (!events) return events;
   json["events"] = *std::move(events);
-  if (note_in(primary_version(*service)->settings.notes).contains("lacksCount")) {
-    json["events"].push_back(
-        {{"id", name + "/count"},
-         {"createdAt", json["createdAt"]},
-         {"message",
-          fmt::format("(service {}) was created without desiredCount, so with no tasks.", name)}});
-  }
+  add_noted_events(note_in(primary_version(*service)->settings.notes), name, json);
   add_placement_event(cluster, *service, json);
   return json;
 }
