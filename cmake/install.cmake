@@ -11,7 +11,7 @@ if(CLUSTER_SANITIZE)
 endif()
 install(TARGETS cluster_options ${layers} EXPORT clusterTargets
   ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT development)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/cluster ${cluster_generated_include}/cluster
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/cluster
   DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT development FILES_MATCHING PATTERN "*.hpp" PATTERN "*.h")
 
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/cluster)

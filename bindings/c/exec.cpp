@@ -32,7 +32,8 @@ Pending exec_output_event(std::uint64_t tag, ExecEvent given) {
 int32_t cluster_exec_write(cluster_client* client, const char* session, cluster_slice data,
                            uint64_t tag) {
   return start_raw_call(client, tag, [&](const RawCall& call) {
-    call.client.write_exec({.id = text(session)}, Bytes(view(data)))
+    call.client.exec_api()
+        .write({.id = text(session)}, Bytes(view(data)))
         .then([end = call.end, tag](const Result<void>& done) {
           end(done ? event_of(tag, CLUSTER_EVENT_DONE) : failure(tag, done.error()));
         });
@@ -43,7 +44,7 @@ int32_t cluster_exec_read(cluster_client* client, const char* session, uint64_t 
   return start_raw_call(client, tag, [&](const RawCall& call) {
     // The session has the position, so each read can have a stream of its own.
     const auto stream =
-        std::make_shared<Stream<ExecEvent>>(call.client.exec_output({.id = text(session)}));
+        std::make_shared<Stream<ExecEvent>>(call.client.exec_api().output({.id = text(session)}));
     stream->next().then(
         [stream, end = call.end, tag](const Result<std::optional<ExecEvent>>& event) {
           if (!event) return end(failure(tag, event.error()));

@@ -81,15 +81,15 @@ func TestClientRunsAJobAndReadsItsBinaryOutput(t *testing.T) {
 		time.Since(ended.EndedAt).Abs() > time.Hour || !ended.RetriedAt.IsZero() {
 		t.Fatalf("%q from %+v", output, ended)
 	}
-	tasks, err := client.Tasks(ctx)
+	tasks, err := client.TaskAPI().List(ctx)
 	check(t, err)
-	if task, err := client.WaitTask(ctx, tasks[0]); err != nil || task.State != TaskFailed {
+	if task, err := client.TaskAPI().Wait(ctx, tasks[0]); err != nil || task.State != TaskFailed {
 		t.Fatalf("%v: %+v", err, task)
 	}
-	_, err = client.RetryJob(ctx, job.ID, StageOptions{Stage: "main"}, ChangeOptions{ExpectedRevision: Ptr[uint64](0)})
+	_, err = client.JobAPI().Retry(ctx, job.ID, StageOptions{Stage: "main"}, ChangeOptions{ExpectedRevision: Ptr[uint64](0)})
 	expectErrors(t, err, ErrConflict)
 	check(t, node.Close())
-	_, err = client.Jobs(ctx)
+	_, err = client.JobAPI().List(ctx)
 	expectErrors(t, err, ErrClosed)
 }
 
@@ -97,32 +97,32 @@ func TestClientCallsAndStreamsEndWithTheirContextOrClient(t *testing.T) {
 	t.Parallel()
 	ctx, runtime := patient(t), newRuntime(t)
 	node := openNode(t, runtime, nodeAlone(t))
-	job, err := node.Client().Submit(ctx, shellJob("true")) // It waits, because there is no agent.
+	job, err := node.Client().JobAPI().Submit(ctx, shellJob("true")) // It waits, because there is no agent.
 	check(t, err)
 	client, err := runtime.Connect(ClientOptions{Masters: node.Masters()})
 	check(t, err)
-	_, err = client.WithToken("").Jobs(ctx)
+	_, err = client.WithToken("").JobAPI().List(ctx)
 	expectErrors(t, err, ErrPermission)
-	_, err = client.Service(ctx, "absent")
+	_, err = client.ServiceAPI().Get(ctx, "absent")
 	if reason := err.(*Error).Reason; reason == nil || reason.Name != "no_such_object" || reason.Values["name"] != "absent" {
 		t.Fatalf("%v has the reason %v", err, reason)
 	}
-	if jobs, err := client.WithProject("shop").Jobs(ctx); err != nil || len(jobs) != 0 {
+	if jobs, err := client.WithProject("shop").JobAPI().List(ctx); err != nil || len(jobs) != 0 {
 		t.Fatalf("another project has the jobs %v: %v", jobs, err)
 	}
 
 	soon, stop := context.WithTimeout(ctx, 50*time.Millisecond)
 	defer stop()
-	_, err = client.WaitJob(soon, job)
+	_, err = client.JobAPI().Wait(soon, job)
 	expectErrors(t, err, ErrTimedOut, context.DeadlineExceeded)
 
 	cancelled, cancel := context.WithCancel(ctx)
-	first, err := client.WatchJob(cancelled, job.ID)
+	first, err := client.JobAPI().Watch(cancelled, job.ID)
 	check(t, err)
-	second, err := client.WatchJob(ctx, job.ID)
+	second, err := client.JobAPI().Watch(ctx, job.ID)
 	check(t, err)
 	time.AfterFunc(50*time.Millisecond, cancel)
-	_, err = client.WaitJob(cancelled, job)
+	_, err = client.JobAPI().Wait(cancelled, job)
 	expectErrors(t, err, ErrCancelled, context.Canceled)
 	for first.Next() {
 	}

@@ -18,7 +18,7 @@ func TestEnrollmentAdmitsAMasterAndAUserWithoutCertificateFiles(t *testing.T) {
 		return openNode(t, start(RuntimeOptions{Managed: true}), options)
 	}
 	first := enroll(Enrollment{Create: true, Hosts: []string{"first.example"}})
-	token, err := first.Client().CreateJoinToken(ctx, JoinTokenOptions{Kind: IdentityKindMaster})
+	token, err := first.Client().AuthorityAPI().CreateJoinToken(ctx, JoinTokenOptions{Kind: IdentityKindMaster})
 	check(t, err)
 	directory := t.TempDir()
 	expectErrors(t, Login(ctx, directory, token.Token), ErrInvalidArgument)
@@ -26,12 +26,12 @@ func TestEnrollmentAdmitsAMasterAndAUserWithoutCertificateFiles(t *testing.T) {
 		t.Fatal("they have formed two clusters")
 	}
 
-	token, err = first.Client().CreateJoinToken(ctx, JoinTokenOptions{Kind: IdentityKindUser, User: "alice"})
+	token, err = first.Client().AuthorityAPI().CreateJoinToken(ctx, JoinTokenOptions{Kind: IdentityKindUser, User: "alice"})
 	check(t, err)
 	check(t, Login(ctx, directory, token.Token))
 	client, err := start(RuntimeOptions{Credentials: directory}).Connect(ClientOptions{})
 	check(t, err)
-	if caller, err := client.WhoAmI(ctx); err != nil || caller.Principal != "alice" {
+	if caller, err := client.AccessAPI().WhoAmI(ctx); err != nil || caller.Principal != "alice" {
 		t.Fatalf("%v: %+v", err, caller)
 	}
 }

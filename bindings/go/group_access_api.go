@@ -12,34 +12,22 @@ type AccessAPI struct{ client *Client }
 // AccessAPI returns that group of calls, with this client's token and project.
 func (c *Client) AccessAPI() AccessAPI { return AccessAPI{c} }
 
-// WhoAmI says as whom the masters have authenticated this client.
-func (g AccessAPI) WhoAmI(ctx context.Context) (CallerInfo, error) {
-	return g.client.WhoAmI(ctx)
-}
-
-// Check says whether the caller has one right, such as "kill", and why not.
-func (g AccessAPI) Check(
-	ctx context.Context,
-	right string,
-	options ...PermissionOptions,
-) (PermissionCheck, error) {
-	return g.client.CheckPermission(ctx, right, options...)
-}
-
 // ListGrants lists the grants. A caller without the right "permissions" sees only its own.
 func (g AccessAPI) ListGrants(ctx context.Context) ([]GrantRecord, error) {
-	return g.client.Grants(ctx)
+	given := arguments{}
+	return invoke[[]GrantRecord](ctx, g.client, "grants", given)
 }
 
 // Grant adds rights to those that the principal has in this scope. The first grant also stores the
-// owner as "admin". A client's project limits the scope to that project.
+// caller as "admin". A client's project limits the scope to that project.
 func (g AccessAPI) Grant(
 	ctx context.Context,
 	principal string,
 	rights []string,
 	options ...GrantOption,
 ) (GrantRecord, error) {
-	return g.client.Grant(ctx, principal, rights, options...)
+	given := withOptions(arguments{"principal": principal, "rights": rights}, options)
+	return invoke[GrantRecord](ctx, g.client, "grant", given)
 }
 
 // SetGrant is like `Grant`, but replaces the rights and users that the principal has in this scope.
@@ -49,28 +37,33 @@ func (g AccessAPI) SetGrant(
 	rights []string,
 	options ...SetGrantOption,
 ) (GrantRecord, error) {
-	return g.client.SetGrant(ctx, principal, rights, options...)
+	given := withOptions(arguments{"principal": principal, "rights": rights}, options)
+	return invoke[GrantRecord](ctx, g.client, "set_grant", given)
 }
 
 // Revoke takes rights from a grant, or all if `rights` is empty, and yields what remains. Fails
-// with `not_found` if the grant does not name one of them. The last grant turns permissions off.
+// with `not_found` if the grant does not name one of them.
 func (g AccessAPI) Revoke(
 	ctx context.Context,
 	principal string,
 	rights []string,
 	options ...RevokeOption,
 ) (GrantRecord, error) {
-	return g.client.Revoke(ctx, principal, rights, options...)
+	given := withOptions(arguments{"principal": principal, "rights": rights}, options)
+	return invoke[GrantRecord](ctx, g.client, "revoke", given)
 }
 
 // RemoveGrant removes the grant that has this `id` in `ListGrants`.
 func (g AccessAPI) RemoveGrant(ctx context.Context, id string, options ...ChangeOptions) error {
-	return g.client.RemoveGrant(ctx, id, options...)
+	given := withOptions(arguments{"id": id}, options)
+	_, err := invoke[any](ctx, g.client, "remove_grant", given)
+	return err
 }
 
 // ListTokens lists the access tokens, without their secret parts.
 func (g AccessAPI) ListTokens(ctx context.Context) ([]TokenInfo, error) {
-	return g.client.Tokens(ctx)
+	given := arguments{}
+	return invoke[[]TokenInfo](ctx, g.client, "tokens", given)
 }
 
 // CreateToken creates an access token. One for another principal needs the right "permissions".
@@ -78,12 +71,15 @@ func (g AccessAPI) CreateToken(
 	ctx context.Context,
 	options ...CreateTokenOption,
 ) (NewToken, error) {
-	return g.client.CreateToken(ctx, options...)
+	given := withOptions(arguments{}, options)
+	return invoke[NewToken](ctx, g.client, "create_token", given)
 }
 
 // RemoveToken revokes the access token with this id at once.
 func (g AccessAPI) RemoveToken(ctx context.Context, id string, options ...ChangeOptions) error {
-	return g.client.RemoveToken(ctx, id, options...)
+	given := withOptions(arguments{"id": id}, options)
+	_, err := invoke[any](ctx, g.client, "remove_token", given)
+	return err
 }
 
 // CreateLoginLink creates a link that logs a browser in to the web UI, once and within five
@@ -92,23 +88,43 @@ func (g AccessAPI) CreateLoginLink(
 	ctx context.Context,
 	options ...LoginLinkOptions,
 ) (LoginLink, error) {
-	return g.client.CreateLoginLink(ctx, options...)
+	given := withOptions(arguments{}, options)
+	return invoke[LoginLink](ctx, g.client, "create_login_link", given)
 }
 
-// HostPrivileges lists the workloads that have host privileges, and the grants that lack the right
-// "host".
-func (g AccessAPI) HostPrivileges(ctx context.Context) (HostPrivilegeReport, error) {
-	return g.client.HostPrivileges(ctx)
+// WhoAmI says as whom the masters have authenticated this client.
+func (g AccessAPI) WhoAmI(ctx context.Context) (CallerInfo, error) {
+	given := arguments{}
+	return invoke[CallerInfo](ctx, g.client, "who_am_i", given)
 }
 
-// Audit lists who changed what, and what was refused, from the oldest record to the newest. Fails
-// with `truncated` if records after `after` or `since` were evicted.
-func (g AccessAPI) Audit(ctx context.Context, options ...AuditOptions) ([]AuditEntry, error) {
-	return g.client.Audit(ctx, options...)
+// Check says whether the caller has one right, such as "kill", and why not.
+func (g AccessAPI) Check(
+	ctx context.Context,
+	right string,
+	options ...PermissionOptions,
+) (PermissionCheck, error) {
+	given := withOptions(arguments{"right": right}, options)
+	return invoke[PermissionCheck](ctx, g.client, "check_permission", given)
 }
 
 // LapsedWorkloads lists the workloads whose identity depends on a user who is revoked or has lost
 // their rights.
 func (g AccessAPI) LapsedWorkloads(ctx context.Context) ([]LapsedWorkload, error) {
-	return g.client.LapsedWorkloads(ctx)
+	given := arguments{}
+	return invoke[[]LapsedWorkload](ctx, g.client, "lapsed_workloads", given)
+}
+
+// HostPrivileges lists the workloads that have host privileges, and the grants that lack the right
+// "host".
+func (g AccessAPI) HostPrivileges(ctx context.Context) (HostPrivilegeReport, error) {
+	given := arguments{}
+	return invoke[HostPrivilegeReport](ctx, g.client, "host_privileges", given)
+}
+
+// Audit lists who changed what, and what was refused, from the oldest record to the newest. Fails
+// with `truncated` if records after `after` or `since` were evicted.
+func (g AccessAPI) Audit(ctx context.Context, options ...AuditOptions) ([]AuditEntry, error) {
+	given := withOptions(arguments{}, options)
+	return invoke[[]AuditEntry](ctx, g.client, "audit", given)
 }

@@ -13,44 +13,24 @@ type AgentAPI struct{ client *Client }
 // AgentAPI returns that group of calls, with this client's token and project.
 func (c *Client) AgentAPI() AgentAPI { return AgentAPI{c} }
 
+// PlanDrain says what draining these agents would do. "rack=3" names all agents with that
+// attribute.
+func (g AgentAPI) PlanDrain(ctx context.Context, agents []string) (ChangePlan, error) {
+	given := arguments{"agents": agents}
+	return invoke[ChangePlan](ctx, g.client, "plan_drain", given)
+}
+
 // List lists the agents, including those that are unreachable or gone.
 func (g AgentAPI) List(ctx context.Context) ([]AgentInfo, error) {
-	return g.client.Agents(ctx)
+	given := arguments{}
+	return invoke[[]AgentInfo](ctx, g.client, "agents", given)
 }
 
 // Get finds an agent by its id, or by its HOST:PORT or host name if only one agent has that; gone
 // agents make no name ambiguous. All calls accept these names for an agent.
 func (g AgentAPI) Get(ctx context.Context, agent string) (AgentInfo, error) {
-	return g.client.Agent(ctx, agent)
-}
-
-// Label changes the agent's labels, which placement rules compare like attributes. They outlast its
-// restarts.
-func (g AgentAPI) Label(
-	ctx context.Context,
-	agent string,
-	change AgentLabelChange,
-	options ...ChangeOptions,
-) (AgentInfo, error) {
-	return g.client.LabelAgent(ctx, agent, change, options...)
-}
-
-// Activate starts tasks on a drained or deactivated agent again, or cancels its drain.
-func (g AgentAPI) Activate(
-	ctx context.Context,
-	agent string,
-	options ...ChangeOptions,
-) (AgentInfo, error) {
-	return g.client.ActivateAgent(ctx, agent, options...)
-}
-
-// Deactivate starts no more tasks on the agent. Running tasks continue.
-func (g AgentAPI) Deactivate(
-	ctx context.Context,
-	agent string,
-	options ...ChangeOptions,
-) (AgentInfo, error) {
-	return g.client.DeactivateAgent(ctx, agent, options...)
+	given := arguments{"agent": agent}
+	return invoke[AgentInfo](ctx, g.client, "agent", given)
 }
 
 // Drain starts no more tasks on the agent and ends its running ones, which jobs replace elsewhere.
@@ -59,7 +39,8 @@ func (g AgentAPI) Drain(
 	agent string,
 	options ...ChangeOptions,
 ) (AgentInfo, error) {
-	return g.client.DrainAgent(ctx, agent, options...)
+	given := withOptions(arguments{"agent": agent}, options)
+	return invoke[AgentInfo](ctx, g.client, "drain_agent", given)
 }
 
 // DrainWithin drains the agent, but lets tasks of batches run for up to `deadline`. Each further
@@ -70,40 +51,53 @@ func (g AgentAPI) DrainWithin(
 	deadline time.Duration,
 	options ...ChangeOptions,
 ) (AgentInfo, error) {
-	return g.client.DrainAgentWithin(ctx, agent, deadline, options...)
-}
-
-// PlanDrain says what draining these agents would do. "rack=3" names all agents with that
-// attribute.
-func (g AgentAPI) PlanDrain(ctx context.Context, agents []string) (ChangePlan, error) {
-	return g.client.PlanDrain(ctx, agents)
+	given := withOptions(arguments{"agent": agent, "deadline": deadline}, options)
+	return invoke[AgentInfo](ctx, g.client, "drain_agent_within", given)
 }
 
 // DrainStatus says which tasks, volumes and outputs still depend on the agent.
 func (g AgentAPI) DrainStatus(ctx context.Context, agent string) (DrainStatus, error) {
-	return g.client.DrainStatus(ctx, agent)
+	given := arguments{"agent": agent}
+	return invoke[DrainStatus](ctx, g.client, "drain_status", given)
 }
 
 // WaitUntilDrained waits until nothing depends on the agent. Fails with `failed` if it is not being
 // drained, or if no other agent can take its `job_files`.
 func (g AgentAPI) WaitUntilDrained(ctx context.Context, agent string) (DrainStatus, error) {
-	return g.client.WaitUntilDrained(ctx, agent)
+	given := arguments{"agent": agent}
+	return invoke[DrainStatus](ctx, g.client, "wait_until_drained", given)
 }
 
-// DrainMatching begins to drain all agents with an attribute ("cloud=a"), and keeps pools from
-// adding such agents. Instances run until they are replaced, and volumes move with the tasks that
-// use them. An interrupted call can be repeated.
-func (g AgentAPI) DrainMatching(
+// Deactivate starts no more tasks on the agent. Running tasks continue.
+func (g AgentAPI) Deactivate(
 	ctx context.Context,
-	attribute string,
-	options ...DrainAgentsOptions,
-) ([]AgentInfo, error) {
-	return g.client.DrainAgents(ctx, attribute, options...)
+	agent string,
+	options ...ChangeOptions,
+) (AgentInfo, error) {
+	given := withOptions(arguments{"agent": agent}, options)
+	return invoke[AgentInfo](ctx, g.client, "deactivate_agent", given)
 }
 
-// ActivateMatching undoes `DrainMatching`, also before the drain is complete.
-func (g AgentAPI) ActivateMatching(ctx context.Context, attribute string) ([]AgentInfo, error) {
-	return g.client.ActivateAgents(ctx, attribute)
+// Activate starts tasks on a drained or deactivated agent again, or cancels its drain.
+func (g AgentAPI) Activate(
+	ctx context.Context,
+	agent string,
+	options ...ChangeOptions,
+) (AgentInfo, error) {
+	given := withOptions(arguments{"agent": agent}, options)
+	return invoke[AgentInfo](ctx, g.client, "activate_agent", given)
+}
+
+// Label changes the agent's labels, which placement rules compare like attributes. They outlast its
+// restarts.
+func (g AgentAPI) Label(
+	ctx context.Context,
+	agent string,
+	change AgentLabelChange,
+	options ...ChangeOptions,
+) (AgentInfo, error) {
+	given := withOptions(arguments{"agent": agent, "change": change}, options)
+	return invoke[AgentInfo](ctx, g.client, "label_agent", given)
 }
 
 // ScheduleMaintenance drains the agent when the window begins, and activates it when it ends.
@@ -113,7 +107,8 @@ func (g AgentAPI) ScheduleMaintenance(
 	window MaintenanceWindow,
 	options ...ChangeOptions,
 ) (AgentInfo, error) {
-	return g.client.ScheduleMaintenance(ctx, agent, window, options...)
+	given := withOptions(arguments{"agent": agent, "window": window}, options)
+	return invoke[AgentInfo](ctx, g.client, "schedule_maintenance", given)
 }
 
 // CancelMaintenance removes the agent's maintenance window. If it has begun, the agent stays out of
@@ -123,12 +118,8 @@ func (g AgentAPI) CancelMaintenance(
 	agent string,
 	options ...ChangeOptions,
 ) (AgentInfo, error) {
-	return g.client.CancelMaintenance(ctx, agent, options...)
-}
-
-// Stop tells the agent to exit. An agent that is named by HOST:PORT is reached without the masters.
-func (g AgentAPI) Stop(ctx context.Context, agent string, options ...StopAgentOptions) error {
-	return g.client.StopAgent(ctx, agent, options...)
+	given := withOptions(arguments{"agent": agent}, options)
+	return invoke[AgentInfo](ctx, g.client, "cancel_maintenance", given)
 }
 
 // Remove declares the agent permanently gone: its tasks are lost, and it cannot return. Fails if it
@@ -139,7 +130,8 @@ func (g AgentAPI) Remove(
 	agent string,
 	options ...ChangeOptions,
 ) (AgentInfo, error) {
-	return g.client.RemoveAgent(ctx, agent, options...)
+	given := withOptions(arguments{"agent": agent}, options)
+	return invoke[AgentInfo](ctx, g.client, "remove_agent", given)
 }
 
 // ReplaceMachine restores the volumes of a lost machine from their backups, removes its master and
@@ -151,5 +143,31 @@ func (g AgentAPI) ReplaceMachine(
 	machine string,
 	options ...ReplaceMachineOptions,
 ) (MachineReplacement, error) {
-	return g.client.ReplaceMachine(ctx, machine, options...)
+	given := withOptions(arguments{"machine": machine}, options)
+	return invoke[MachineReplacement](ctx, g.client, "replace_machine", given)
+}
+
+// Stop tells the agent to exit. An agent that is named by HOST:PORT is reached without the masters.
+func (g AgentAPI) Stop(ctx context.Context, agent string, options ...StopAgentOptions) error {
+	given := withOptions(arguments{"agent": agent}, options)
+	_, err := invoke[any](ctx, g.client, "stop_agent", given)
+	return err
+}
+
+// DrainMatching begins to drain all agents with an attribute ("cloud=a"), and keeps pools from
+// adding such agents. Instances run until they are replaced, and volumes move with the tasks that
+// use them. An interrupted call can be repeated.
+func (g AgentAPI) DrainMatching(
+	ctx context.Context,
+	attribute string,
+	options ...DrainAgentsOptions,
+) ([]AgentInfo, error) {
+	given := withOptions(arguments{"attribute": attribute}, options)
+	return invoke[[]AgentInfo](ctx, g.client, "drain_agents", given)
+}
+
+// ActivateMatching undoes `DrainMatching`, also before the drain is complete.
+func (g AgentAPI) ActivateMatching(ctx context.Context, attribute string) ([]AgentInfo, error) {
+	given := arguments{"attribute": attribute}
+	return invoke[[]AgentInfo](ctx, g.client, "activate_agents", given)
 }

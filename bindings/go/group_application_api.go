@@ -20,5 +20,6 @@ func (g ApplicationAPI) Deploy(
 	application ApplicationSpec,
 	options ...ApplicationOptions,
 ) (*Stream[ApplicationEvent], error) {
-	return g.client.DeployApplication(ctx, application, options...)
+	given := withOptions(arguments{"application": application}, options)
+	return openStream[ApplicationEvent](ctx, g.client, "deploy_application", given)
 }

@@ -13,9 +13,51 @@ type AuthorityAPI struct{ client *Client }
 // AuthorityAPI returns that group of calls, with this client's token and project.
 func (c *Client) AuthorityAPI() AuthorityAPI { return AuthorityAPI{c} }
 
+// CreateJoinToken creates a token with which machines join or a user logs in. One for agents needs
+// the right "agents", and all others "permissions".
+func (g AuthorityAPI) CreateJoinToken(
+	ctx context.Context,
+	options ...JoinTokenOptions,
+) (NewJoinToken, error) {
+	given := withOptions(arguments{}, options)
+	return invoke[NewJoinToken](ctx, g.client, "create_join_token", given)
+}
+
+// ListJoinTokens lists the join tokens, without their secret parts.
+func (g AuthorityAPI) ListJoinTokens(ctx context.Context) ([]JoinTokenInfo, error) {
+	given := arguments{}
+	return invoke[[]JoinTokenInfo](ctx, g.client, "join_tokens", given)
+}
+
+// RemoveJoinToken invalidates a join token. Those who have joined with it stay.
+func (g AuthorityAPI) RemoveJoinToken(
+	ctx context.Context,
+	id string,
+	options ...ChangeOptions,
+) error {
+	given := withOptions(arguments{"id": id}, options)
+	_, err := invoke[any](ctx, g.client, "remove_join_token", given)
+	return err
+}
+
+// ListIdentities lists the machines and users that have certificates from the CA.
+func (g AuthorityAPI) ListIdentities(ctx context.Context) ([]IdentityInfo, error) {
+	given := arguments{}
+	return invoke[[]IdentityInfo](ctx, g.client, "identities", given)
+}
+
+// RevokeIdentity revokes the identity with this id, all those of a user, or an agent by its id or
+// host name. Their connections are closed, an agent is gone, and a user's tokens are removed. A
+// master is revoked by removing it from the members.
+func (g AuthorityAPI) RevokeIdentity(ctx context.Context, name string) ([]IdentityInfo, error) {
+	given := arguments{"name": name}
+	return invoke[[]IdentityInfo](ctx, g.client, "revoke_identity", given)
+}
+
 // Get describes the CA, and the progress of its rotation.
 func (g AuthorityAPI) Get(ctx context.Context) (AuthorityInfo, error) {
-	return g.client.Authority(ctx)
+	given := arguments{}
+	return invoke[AuthorityInfo](ctx, g.client, "authority", given)
 }
 
 // Configure changes the lifetime of certificates, or how long expired ones can be renewed.
@@ -24,7 +66,8 @@ func (g AuthorityAPI) Configure(
 	settings AuthoritySettings,
 	options ...ChangeOptions,
 ) (AuthorityInfo, error) {
-	return g.client.ConfigureAuthority(ctx, settings, options...)
+	given := withOptions(arguments{"settings": settings}, options)
+	return invoke[AuthorityInfo](ctx, g.client, "configure_authority", given)
 }
 
 // Rotate begins to replace the CA, unless that is under way. `force` locks out agents whose
@@ -33,12 +76,14 @@ func (g AuthorityAPI) Rotate(
 	ctx context.Context,
 	options ...RotateAuthorityOption,
 ) (AuthorityInfo, error) {
-	return g.client.RotateAuthority(ctx, options...)
+	given := withOptions(arguments{}, options)
+	return invoke[AuthorityInfo](ctx, g.client, "rotate_authority", given)
 }
 
 // WaitUntilRotated waits until no rotation of the CA is under way.
 func (g AuthorityAPI) WaitUntilRotated(ctx context.Context) (AuthorityInfo, error) {
-	return g.client.WaitUntilRotated(ctx)
+	given := arguments{}
+	return invoke[AuthorityInfo](ctx, g.client, "wait_until_rotated", given)
 }
 
 // ImportExisting makes an existing CA the cluster's own. `certificates` has all trusted CAs, and
@@ -50,40 +95,6 @@ func (g AuthorityAPI) ImportExisting(
 	key string,
 	options ...ChangeOptions,
 ) (AuthorityInfo, error) {
-	return g.client.ImportAuthority(ctx, certificates, key, options...)
-}
-
-// CreateJoinToken creates a token with which machines join or a user logs in. One for agents needs
-// the right "agents", and all others "permissions".
-func (g AuthorityAPI) CreateJoinToken(
-	ctx context.Context,
-	options ...JoinTokenOptions,
-) (NewJoinToken, error) {
-	return g.client.CreateJoinToken(ctx, options...)
-}
-
-// ListJoinTokens lists the join tokens, without their secret parts.
-func (g AuthorityAPI) ListJoinTokens(ctx context.Context) ([]JoinTokenInfo, error) {
-	return g.client.JoinTokens(ctx)
-}
-
-// RemoveJoinToken invalidates a join token. Those who have joined with it stay.
-func (g AuthorityAPI) RemoveJoinToken(
-	ctx context.Context,
-	id string,
-	options ...ChangeOptions,
-) error {
-	return g.client.RemoveJoinToken(ctx, id, options...)
-}
-
-// ListIdentities lists the machines and users that have certificates from the CA.
-func (g AuthorityAPI) ListIdentities(ctx context.Context) ([]IdentityInfo, error) {
-	return g.client.Identities(ctx)
-}
-
-// RevokeIdentity revokes the identity with this id, all those of a user, or an agent by its id or
-// host name. Their connections are closed, an agent is gone, and a user's tokens are removed. A
-// master is revoked by removing it from the members.
-func (g AuthorityAPI) RevokeIdentity(ctx context.Context, name string) ([]IdentityInfo, error) {
-	return g.client.RevokeIdentity(ctx, name)
+	given := withOptions(arguments{"certificates": certificates, "key": key}, options)
+	return invoke[AuthorityInfo](ctx, g.client, "import_authority", given)
 }

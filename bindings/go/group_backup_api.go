@@ -15,7 +15,8 @@ func (c *Client) BackupAPI() BackupAPI { return BackupAPI{c} }
 // Create writes the masters' state, with every change that was confirmed before this call, to a new
 // file on this machine. The file appears only when it is complete; `cluster restore` reads it.
 func (g BackupAPI) Create(ctx context.Context, path string) (MasterBackup, error) {
-	return g.client.BackUpMasters(ctx, path)
+	given := arguments{"path": path}
+	return invoke[MasterBackup](ctx, g.client, "back_up_masters", given)
 }
 
 // SetSchedule lets the leading master write such backups regularly, and one at once. `place` is an
@@ -25,20 +26,25 @@ func (g BackupAPI) SetSchedule(
 	place string,
 	options ...SetBackupScheduleOption,
 ) (BackupSchedule, error) {
-	return g.client.SetBackupSchedule(ctx, place, options...)
+	given := withOptions(arguments{"place": place}, options)
+	return invoke[BackupSchedule](ctx, g.client, "set_backup_schedule", given)
 }
 
 // GetSchedule yields that schedule with its latest result, or fails with `not_found`.
 func (g BackupAPI) GetSchedule(ctx context.Context) (BackupSchedule, error) {
-	return g.client.BackupSchedule(ctx)
-}
-
-// RemoveSchedule ends the scheduled backups. Their files stay.
-func (g BackupAPI) RemoveSchedule(ctx context.Context, options ...ChangeOptions) error {
-	return g.client.RemoveBackupSchedule(ctx, options...)
+	given := arguments{}
+	return invoke[BackupSchedule](ctx, g.client, "backup_schedule", given)
 }
 
 // Wait waits for the next scheduled backup after this state of the schedule. Fails if that does.
 func (g BackupAPI) Wait(ctx context.Context, backup BackupSchedule) (BackupSchedule, error) {
-	return g.client.WaitBackup(ctx, backup)
+	given := arguments{"backup": backup}
+	return invoke[BackupSchedule](ctx, g.client, "wait_backup", given)
+}
+
+// RemoveSchedule ends the scheduled backups. Their files stay.
+func (g BackupAPI) RemoveSchedule(ctx context.Context, options ...ChangeOptions) error {
+	given := withOptions(arguments{}, options)
+	_, err := invoke[any](ctx, g.client, "remove_backup_schedule", given)
+	return err
 }

@@ -20,7 +20,8 @@ func (g ExecAPI) Run(
 	command []string,
 	options ...ExecOptions,
 ) (ExecResult, error) {
-	return g.client.Exec(ctx, task, command, options...)
+	given := withOptions(arguments{"task": task, "command": command}, options)
+	return invoke[ExecResult](ctx, g.client, "exec", given)
 }
 
 // Start starts an interactive command in a running task. The session lasts until its last event is
@@ -31,7 +32,8 @@ func (g ExecAPI) Start(
 	command []string,
 	options ...StartExecOptions,
 ) (ExecSession, error) {
-	return g.client.StartExec(ctx, task, command, options...)
+	given := withOptions(arguments{"task": task, "command": command}, options)
+	return invoke[ExecSession](ctx, g.client, "start_exec", given)
 }
 
 // Attach connects to the command of a task that has the setting `standard_input`, and thereby
@@ -43,7 +45,8 @@ func (g ExecAPI) Attach(
 	task string,
 	options ...AttachOptions,
 ) (ExecSession, error) {
-	return g.client.Attach(ctx, task, options...)
+	given := withOptions(arguments{"task": task}, options)
+	return invoke[ExecSession](ctx, g.client, "attach", given)
 }
 
 // StartArchive starts a session whose output is a tar archive of a path in a running task, or that
@@ -55,36 +58,48 @@ func (g ExecAPI) StartArchive(
 	path string,
 	options ...TaskArchiveOptions,
 ) (ExecSession, error) {
-	return g.client.StartArchive(ctx, task, path, options...)
+	given := withOptions(arguments{"task": task, "path": path}, options)
+	return invoke[ExecSession](ctx, g.client, "start_archive", given)
 }
 
 // Output reads the session's output, and finally its exit status. Unread output blocks the command.
 func (g ExecAPI) Output(ctx context.Context, session ExecSession) (*Stream[ExecEvent], error) {
-	return g.client.ExecOutput(ctx, session)
+	given := arguments{"session": session}
+	return openStream[ExecEvent](ctx, g.client, "exec_output", given)
 }
 
 // Write appends to the command's input, in the order of the calls. Waits while the command does not
 // read. After a timeout or cancellation, the data is still sent.
 func (g ExecAPI) Write(ctx context.Context, session ExecSession, data []byte) error {
-	return g.client.WriteExec(ctx, session, data)
+	given := arguments{"session": session, "data": data}
+	_, err := invoke[any](ctx, g.client, "write_exec", given)
+	return err
 }
 
 // CloseInput ends the command's input after what has been written.
 func (g ExecAPI) CloseInput(ctx context.Context, session ExecSession) error {
-	return g.client.CloseExecInput(ctx, session)
+	given := arguments{"session": session}
+	_, err := invoke[any](ctx, g.client, "close_exec_input", given)
+	return err
 }
 
 // Signal sends the signal with this number to the command.
 func (g ExecAPI) Signal(ctx context.Context, session ExecSession, signal int) error {
-	return g.client.SignalExec(ctx, session, signal)
+	given := arguments{"session": session, "signal": signal}
+	_, err := invoke[any](ctx, g.client, "signal_exec", given)
+	return err
 }
 
 // Resize changes the size of the command's terminal.
 func (g ExecAPI) Resize(ctx context.Context, session ExecSession, size TerminalSize) error {
-	return g.client.ResizeExec(ctx, session, size)
+	given := arguments{"session": session, "size": size}
+	_, err := invoke[any](ctx, g.client, "resize_exec", given)
+	return err
 }
 
 // Close ends the command if it still runs. Does nothing if the session has ended.
 func (g ExecAPI) Close(ctx context.Context, session ExecSession) error {
-	return g.client.CloseExec(ctx, session)
+	given := arguments{"session": session}
+	_, err := invoke[any](ctx, g.client, "close_exec", given)
+	return err
 }

@@ -14,7 +14,8 @@ func (c *Client) FrameworkAPI() FrameworkAPI { return FrameworkAPI{c} }
 
 // List lists the frameworks with the resources that they use.
 func (g FrameworkAPI) List(ctx context.Context) ([]FrameworkInfo, error) {
-	return g.client.Frameworks(ctx)
+	given := arguments{}
+	return invoke[[]FrameworkInfo](ctx, g.client, "frameworks", given)
 }
 
 // Remove kills the framework's tasks and rejects its scheduler from now on.
@@ -23,10 +24,14 @@ func (g FrameworkAPI) Remove(
 	framework string,
 	options ...ChangeOptions,
 ) error {
-	return g.client.RemoveFramework(ctx, framework, options...)
+	given := withOptions(arguments{"framework": framework}, options)
+	_, err := invoke[any](ctx, g.client, "remove_framework", given)
+	return err
 }
 
 // WaitForTasks waits until the framework has no open tasks, or is no longer listed.
 func (g FrameworkAPI) WaitForTasks(ctx context.Context, framework string) error {
-	return g.client.WaitForFrameworkTasks(ctx, framework)
+	given := arguments{"framework": framework}
+	_, err := invoke[any](ctx, g.client, "wait_for_framework_tasks", given)
+	return err
 }

@@ -19,7 +19,8 @@ func (g ImageAPI) Build(
 	build ImageBuild,
 	options ...ImageBuildOptions,
 ) (BuiltImage, error) {
-	return g.client.BuildImage(ctx, build, options...)
+	given := withOptions(arguments{"build": build}, options)
+	return invoke[BuiltImage](ctx, g.client, "build_image", given)
 }
 
 // Store stores the image with this manifest digest from an OCI layout on this machine. The agents
@@ -30,10 +31,13 @@ func (g ImageAPI) Store(
 	layout string,
 	digest string,
 ) (BuiltImage, error) {
-	return g.client.StoreImage(ctx, name, layout, digest)
+	given := arguments{"name": name, "layout": layout, "digest": digest}
+	return invoke[BuiltImage](ctx, g.client, "store_image", given)
 }
 
 // Release lets the agents delete an image of `Store` once no job or other project needs it.
 func (g ImageAPI) Release(ctx context.Context, image string) error {
-	return g.client.ReleaseImage(ctx, image)
+	given := arguments{"image": image}
+	_, err := invoke[any](ctx, g.client, "release_image", given)
+	return err
 }

@@ -12,46 +12,82 @@ type JobAPI struct{ client *Client }
 // JobAPI returns that group of calls, with this client's token and project.
 func (c *Client) JobAPI() JobAPI { return JobAPI{c} }
 
+// ResolveName yields the qualified name of the service, job, schedule or task that a person means
+// by `name`: that in this client's project. A client without one prefers the default project, and
+// else takes the only project that has one; it fails if several have. Never use it to choose what
+// to change.
+func (g JobAPI) ResolveName(ctx context.Context, name string) (string, error) {
+	given := arguments{"name": name}
+	return invoke[string](ctx, g.client, "resolve_name", given)
+}
+
 // Submit sends the spec's uploads and starts a job. Without `spec.id`, each call starts a new one.
 func (g JobAPI) Submit(
 	ctx context.Context,
 	spec JobSpec,
 	options ...ChangeOptions,
 ) (JobHandle, error) {
-	return g.client.Submit(ctx, spec, options...)
+	given := withOptions(arguments{"spec": spec}, options)
+	return invoke[JobHandle](ctx, g.client, "submit", given)
+}
+
+// ChangeNetwork replaces these network settings of an active batch with one stage and the mode
+// `cluster`. Its tasks keep running, and their agents apply the change shortly after the call.
+func (g JobAPI) ChangeNetwork(ctx context.Context, id string, network JobNetwork) error {
+	given := arguments{"id": id, "network": network}
+	_, err := invoke[any](ctx, g.client, "change_job_network", given)
+	return err
 }
 
 // List lists the jobs that the masters store, the oldest first.
 func (g JobAPI) List(ctx context.Context) ([]JobInfo, error) {
-	return g.client.Jobs(ctx)
+	given := arguments{}
+	return invoke[[]JobInfo](ctx, g.client, "jobs", given)
+}
+
+// Search lists the jobs that match all filters. The leader sends only these.
+func (g JobAPI) Search(ctx context.Context, options ...JobSearchOptions) (JobSearch, error) {
+	given := withOptions(arguments{}, options)
+	return invoke[JobSearch](ctx, g.client, "search_jobs", given)
 }
 
 // Find lists the job with this id, or else those with this name, the oldest first. Fails with
 // `not_found` if there is none.
 func (g JobAPI) Find(ctx context.Context, name string) ([]JobInfo, error) {
-	return g.client.FindJobs(ctx, name)
+	given := arguments{"name": name}
+	return invoke[[]JobInfo](ctx, g.client, "find_jobs", given)
 }
 
 // Get yields the job with this id, or else the latest one with this name.
 func (g JobAPI) Get(ctx context.Context, name string, options ...JobOptions) (JobInfo, error) {
-	return g.client.Job(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[JobInfo](ctx, g.client, "job", given)
 }
 
 // Spec yields the spec of a job, of a version of a service ("web.2") or of a schedule, without an
 // id and with its service and schedule settings, so that it can be used again.
 func (g JobAPI) Spec(ctx context.Context, name string) (JobSpec, error) {
-	return g.client.JobSpec(ctx, name)
+	given := arguments{"name": name}
+	return invoke[JobSpec](ctx, g.client, "job_spec", given)
 }
 
 // Wait yields the job when it has ended; `state` and `exit_code` say how. A job of kind `service`
 // is also yielded once all its instances are launched. It keeps waiting while no master leads.
 func (g JobAPI) Wait(ctx context.Context, job JobHandle) (JobInfo, error) {
-	return g.client.WaitJob(ctx, job)
+	given := arguments{"job": job}
+	return invoke[JobInfo](ctx, g.client, "wait_job", given)
 }
 
-// Watch yields the job now and after changes, up to the state that `wait` yields.
+// Watch yields the job now and after changes, up to the state that `Wait` yields.
 func (g JobAPI) Watch(ctx context.Context, name string) (*Stream[JobInfo], error) {
-	return g.client.WatchJob(ctx, name)
+	given := arguments{"name": name}
+	return openStream[JobInfo](ctx, g.client, "watch_job", given)
+}
+
+// Abort is like `Stop`, but skips the clean-up, or kills it if it runs. `id` may be a name.
+func (g JobAPI) Abort(ctx context.Context, id string, options ...ChangeOptions) (JobHandle, error) {
+	given := withOptions(arguments{"id": id}, options)
+	return invoke[JobHandle](ctx, g.client, "abort_job", given)
 }
 
 // Stop kills the tasks of a job, unless it has ended. A name must not match several active jobs. A
@@ -61,7 +97,8 @@ func (g JobAPI) Stop(
 	name string,
 	options ...ChangeOptions,
 ) (JobHandle, error) {
-	return g.client.StopJob(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[JobHandle](ctx, g.client, "stop_job", given)
 }
 
 // Retry runs again what has not succeeded of an ended batch, and also `stage` with all stages after
@@ -71,72 +108,8 @@ func (g JobAPI) Retry(
 	name string,
 	options ...RetryJobOption,
 ) (JobHandle, error) {
-	return g.client.RetryJob(ctx, name, options...)
-}
-
-// Results yields the results of a batch's tasks: of one stage, or of all but those that handle
-// failures. Fails with `not_found` unless all of these tasks have succeeded.
-func (g JobAPI) Results(
-	ctx context.Context,
-	job string,
-	options ...ResultsOptions,
-) (JobResults, error) {
-	return g.client.Results(ctx, job, options...)
-}
-
-// DownloadOutputs downloads the outputs of a batch to `directory`/STAGE, which must not exist and
-// appears only when it is complete. An empty `directory` means the job's id.
-func (g JobAPI) DownloadOutputs(
-	ctx context.Context,
-	job string,
-	directory string,
-	options ...OutputsOptions,
-) ([]StageDownload, error) {
-	return g.client.DownloadOutputs(ctx, job, directory, options...)
-}
-
-// ChangeNetwork replaces these network settings of an active batch with one stage and the mode
-// `cluster`. Its tasks keep running, and their agents apply the change shortly after the call.
-func (g JobAPI) ChangeNetwork(ctx context.Context, id string, network JobNetwork) error {
-	return g.client.ChangeJobNetwork(ctx, id, network)
-}
-
-// Plan says which tasks would start, stop or move if the spec were submitted or deployed.
-func (g JobAPI) Plan(
-	ctx context.Context,
-	spec JobSpec,
-	options ...PlanOptions,
-) (ChangePlan, error) {
-	return g.client.Plan(ctx, spec, options...)
-}
-
-// Why explains why a task, a job or a service does not run, and how clients reach a service.
-func (g JobAPI) Why(ctx context.Context, name string, options ...WhyOptions) (Explanation, error) {
-	return g.client.Why(ctx, name, options...)
-}
-
-// ResolveName yields the qualified name of the service, job, schedule or task that a person means
-// by `name`: that in this client's project. A client without one prefers the default project, and
-// else takes the only project that has one; it fails if several have. Never use it to choose what
-// to change.
-func (g JobAPI) ResolveName(ctx context.Context, name string) (string, error) {
-	return g.client.ResolveName(ctx, name)
-}
-
-// Search lists the jobs that match all filters. The leader sends only these.
-func (g JobAPI) Search(ctx context.Context, options ...JobSearchOptions) (JobSearch, error) {
-	return g.client.SearchJobs(ctx, options...)
-}
-
-// Failures yields the failed tasks of a batch with their last lines, first those without attempts
-// left. For a service, it yields the latest failure of each current version. `name` may also be a
-// task.
-func (g JobAPI) Failures(
-	ctx context.Context,
-	name string,
-	options ...FailureOptions,
-) ([]FailedTask, error) {
-	return g.client.Failures(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[JobHandle](ctx, g.client, "retry_job", given)
 }
 
 // Rerun is like `Retry`, with corrections and a choice of tasks. The stages after the chosen tasks
@@ -146,7 +119,8 @@ func (g JobAPI) Rerun(
 	name string,
 	options ...RerunJobOption,
 ) (JobHandle, error) {
-	return g.client.RerunJob(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[JobHandle](ctx, g.client, "rerun_job", given)
 }
 
 // Hold starts no more tasks of an active batch. Running tasks and time limits continue.
@@ -155,7 +129,8 @@ func (g JobAPI) Hold(
 	name string,
 	options ...ChangeOptions,
 ) (JobHandle, error) {
-	return g.client.HoldJob(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[JobHandle](ctx, g.client, "hold_job", given)
 }
 
 // Resume lets a held batch start tasks again.
@@ -164,7 +139,8 @@ func (g JobAPI) Resume(
 	name string,
 	options ...ChangeOptions,
 ) (JobHandle, error) {
-	return g.client.ResumeJob(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[JobHandle](ctx, g.client, "resume_job", given)
 }
 
 // Throttle sets `running_max` for one stage of an active batch, or for each that is no gang. 0
@@ -175,22 +151,71 @@ func (g JobAPI) Throttle(
 	runningMax int,
 	options ...ThrottleJobOption,
 ) (JobHandle, error) {
-	return g.client.ThrottleJob(ctx, name, runningMax, options...)
-}
-
-// Abort is like `Stop`, but skips the clean-up, or kills it if it runs. `id` may be a name.
-func (g JobAPI) Abort(ctx context.Context, id string, options ...ChangeOptions) (JobHandle, error) {
-	return g.client.AbortJob(ctx, id, options...)
+	given := withOptions(arguments{"name": name, "running_max": runningMax}, options)
+	return invoke[JobHandle](ctx, g.client, "throttle_job", given)
 }
 
 // SkippedFollowers yields the skipped jobs that come after this one, also indirectly, and could
 // still run because it was retried. They are in the order of their submission.
 func (g JobAPI) SkippedFollowers(ctx context.Context, name string) ([]JobHandle, error) {
-	return g.client.SkippedFollowers(ctx, name)
+	given := arguments{"name": name}
+	return invoke[[]JobHandle](ctx, g.client, "skipped_followers", given)
 }
 
 // RetryFollowers retries each of `SkippedFollowers`, so that it waits for its turn. It may be
 // repeated.
 func (g JobAPI) RetryFollowers(ctx context.Context, name string) ([]FollowerRetry, error) {
-	return g.client.RetryFollowers(ctx, name)
+	given := arguments{"name": name}
+	return invoke[[]FollowerRetry](ctx, g.client, "retry_followers", given)
+}
+
+// Results yields the results of a batch's tasks: of one stage, or of all but those that handle
+// failures. Fails with `not_found` unless all of these tasks have succeeded.
+func (g JobAPI) Results(
+	ctx context.Context,
+	job string,
+	options ...ResultsOptions,
+) (JobResults, error) {
+	given := withOptions(arguments{"job": job}, options)
+	return invoke[JobResults](ctx, g.client, "results", given)
+}
+
+// DownloadOutputs downloads the outputs of a batch to `directory`/STAGE, which must not exist and
+// appears only when it is complete. An empty `directory` means the job's id.
+func (g JobAPI) DownloadOutputs(
+	ctx context.Context,
+	job string,
+	directory string,
+	options ...OutputsOptions,
+) ([]StageDownload, error) {
+	given := withOptions(arguments{"job": job, "directory": directory}, options)
+	return invoke[[]StageDownload](ctx, g.client, "download_outputs", given)
+}
+
+// Plan says which tasks would start, stop or move if the spec were submitted or deployed.
+func (g JobAPI) Plan(
+	ctx context.Context,
+	spec JobSpec,
+	options ...PlanOptions,
+) (ChangePlan, error) {
+	given := withOptions(arguments{"spec": spec}, options)
+	return invoke[ChangePlan](ctx, g.client, "plan", given)
+}
+
+// Why explains why a task, a job or a service does not run, and how clients reach a service.
+func (g JobAPI) Why(ctx context.Context, name string, options ...WhyOptions) (Explanation, error) {
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[Explanation](ctx, g.client, "why", given)
+}
+
+// Failures yields the failed tasks of a batch with their last lines, first those without attempts
+// left. For a service, it yields the latest failure of each current version. `name` may also be a
+// task.
+func (g JobAPI) Failures(
+	ctx context.Context,
+	name string,
+	options ...FailureOptions,
+) ([]FailedTask, error) {
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[[]FailedTask](ctx, g.client, "failures", given)
 }

@@ -14,12 +14,14 @@ func (c *Client) MasterAPI() MasterAPI { return MasterAPI{c} }
 
 // List asks each master about itself. It needs no leader, and lists masters that are down as such.
 func (g MasterAPI) List(ctx context.Context, options ...MasterListOptions) ([]MasterInfo, error) {
-	return g.client.Masters(ctx, options...)
+	given := withOptions(arguments{}, options)
+	return invoke[[]MasterInfo](ctx, g.client, "masters", given)
 }
 
 // Members lists the members of the masters' log. It needs no leader.
 func (g MasterAPI) Members(ctx context.Context) (MembershipInfo, error) {
-	return g.client.Members(ctx)
+	given := arguments{}
+	return invoke[MembershipInfo](ctx, g.client, "members", given)
 }
 
 // AddMember adds a master as a learner, which `ChangeMembers` can promote. Fails if a member has
@@ -29,18 +31,15 @@ func (g MasterAPI) AddMember(
 	endpoint string,
 	options ...NewMemberOptions,
 ) (NewMember, error) {
-	return g.client.AddMember(ctx, endpoint, options...)
+	given := withOptions(arguments{"endpoint": endpoint}, options)
+	return invoke[NewMember](ctx, g.client, "add_member", given)
 }
 
 // ChangeMembers promotes, removes and moves members in one step. Fails if no majority would be up
 // afterwards.
 func (g MasterAPI) ChangeMembers(ctx context.Context, change MemberChange) (MembershipInfo, error) {
-	return g.client.ChangeMembers(ctx, change)
-}
-
-// TransferLeadership makes another voter the leader, without the pause of an election.
-func (g MasterAPI) TransferLeadership(ctx context.Context, member uint64) error {
-	return g.client.TransferLeadership(ctx, member)
+	given := arguments{"change": change}
+	return invoke[MembershipInfo](ctx, g.client, "change_members", given)
 }
 
 // RecoverQuorum makes the stopped master in this directory the only member, with its agent and
@@ -51,13 +50,22 @@ func (g MasterAPI) RecoverQuorum(
 	directory string,
 	options ...RecoverQuorumOptions,
 ) (QuorumRecovery, error) {
-	return g.client.RecoverQuorum(ctx, directory, options...)
+	given := withOptions(arguments{"directory": directory}, options)
+	return invoke[QuorumRecovery](ctx, g.client, "recover_quorum", given)
+}
+
+// TransferLeadership makes another voter the leader, without the pause of an election.
+func (g MasterAPI) TransferLeadership(ctx context.Context, member uint64) error {
+	given := arguments{"member": member}
+	_, err := invoke[any](ctx, g.client, "transfer_leadership", given)
+	return err
 }
 
 // ListApis lists the optional APIs that the masters can serve, such as Docker's, with their
 // addresses.
 func (g MasterAPI) ListApis(ctx context.Context) ([]OptionalApiInfo, error) {
-	return g.client.Apis(ctx)
+	given := arguments{}
+	return invoke[[]OptionalApiInfo](ctx, g.client, "apis", given)
 }
 
 // EnableAPI lets every master serve "docker", "ecs" or "dcos", and waits until the API responds. If
@@ -67,10 +75,12 @@ func (g MasterAPI) EnableAPI(
 	name string,
 	options ...OptionalApiOptions,
 ) (OptionalApiInfo, error) {
-	return g.client.EnableAPI(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[OptionalApiInfo](ctx, g.client, "enable_api", given)
 }
 
 // DisableAPI closes the API's port and connections. Its records and all workloads stay.
 func (g MasterAPI) DisableAPI(ctx context.Context, name string) (OptionalApiInfo, error) {
-	return g.client.DisableAPI(ctx, name)
+	given := arguments{"name": name}
+	return invoke[OptionalApiInfo](ctx, g.client, "disable_api", given)
 }

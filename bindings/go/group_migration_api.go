@@ -12,6 +12,16 @@ type MigrationAPI struct{ client *Client }
 // MigrationAPI returns that group of calls, with this client's token and project.
 func (c *Client) MigrationAPI() MigrationAPI { return MigrationAPI{c} }
 
+// ExportProject yields job files that deploy the project's services and schedules as they are now.
+func (g MigrationAPI) ExportProject(
+	ctx context.Context,
+	name string,
+	options ...ProjectExportOptions,
+) (ProjectExport, error) {
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[ProjectExport](ctx, g.client, "export_project", given)
+}
+
 // Run moves a project with its data to the cluster of the saved context `to`, while the stream is
 // read. The same call continues an interrupted migration, also on another machine.
 func (g MigrationAPI) Run(
@@ -20,12 +30,8 @@ func (g MigrationAPI) Run(
 	to string,
 	options ...MigrationOptions,
 ) (*Stream[MigrationEvent], error) {
-	return g.client.Migrate(ctx, name, to, options...)
-}
-
-// List lists the latest migration of each project from or to this cluster.
-func (g MigrationAPI) List(ctx context.Context) ([]MigrationInfo, error) {
-	return g.client.Migrations(ctx)
+	given := withOptions(arguments{"name": name, "to": to}, options)
+	return openStream[MigrationEvent](ctx, g.client, "migrate", given)
 }
 
 // Abort lets the project of an unfinished migration run here again. If the target has started it,
@@ -36,20 +42,19 @@ func (g MigrationAPI) Abort(
 	to string,
 	options ...AbortMigrationOptions,
 ) (*Stream[MigrationEvent], error) {
-	return g.client.AbortMigration(ctx, name, to, options...)
+	given := withOptions(arguments{"name": name, "to": to}, options)
+	return openStream[MigrationEvent](ctx, g.client, "abort_migration", given)
 }
 
 // TakeOver starts a project that has been copied to this cluster completely, without asking its
 // source. The caller guarantees that the source is lost, and runs nothing of the project.
 func (g MigrationAPI) TakeOver(ctx context.Context, name string) (*Stream[MigrationEvent], error) {
-	return g.client.TakeOverMigration(ctx, name)
+	given := arguments{"name": name}
+	return openStream[MigrationEvent](ctx, g.client, "take_over_migration", given)
 }
 
-// ExportProject yields job files that deploy the project's services and schedules as they are now.
-func (g MigrationAPI) ExportProject(
-	ctx context.Context,
-	name string,
-	options ...ProjectExportOptions,
-) (ProjectExport, error) {
-	return g.client.ExportProject(ctx, name, options...)
+// List lists the latest migration of each project from or to this cluster.
+func (g MigrationAPI) List(ctx context.Context) ([]MigrationInfo, error) {
+	given := arguments{}
+	return invoke[[]MigrationInfo](ctx, g.client, "migrations", given)
 }

@@ -12,38 +12,17 @@ type MonitoringAPI struct{ client *Client }
 // MonitoringAPI returns that group of calls, with this client's token and project.
 func (c *Client) MonitoringAPI() MonitoringAPI { return MonitoringAPI{c} }
 
-// Status summarizes the cluster. Without a leader it fails with `no_leader` if a majority of the
-// masters responds, and otherwise with `unreachable`.
-func (g MonitoringAPI) Status(
-	ctx context.Context,
-	options ...ClusterStatusOptions,
-) (ClusterStatus, error) {
-	return g.client.Status(ctx, options...)
-}
-
-// NodeStatus asks the node of `ClientOptions::socket` about itself, even before its cluster has
-// formed.
-func (g MonitoringAPI) NodeStatus(ctx context.Context) (NodeInfo, error) {
-	return g.client.NodeStatus(ctx)
-}
-
-// Diagnose finds problems and says how to fix them, the most urgent first. An outage is a finding,
-// not an error.
-func (g MonitoringAPI) Diagnose(
-	ctx context.Context,
-	options ...DiagnoseOptions,
-) ([]Finding, error) {
-	return g.client.Diagnose(ctx, options...)
-}
-
-// Metrics collects the metrics of all masters and connected agents.
-func (g MonitoringAPI) Metrics(ctx context.Context) (ClusterMetrics, error) {
-	return g.client.Metrics(ctx)
+// Demand says which tasks lack room and which agents are idle, for programs that add or remove
+// machines.
+func (g MonitoringAPI) Demand(ctx context.Context) (Demand, error) {
+	given := arguments{}
+	return invoke[Demand](ctx, g.client, "demand", given)
 }
 
 // Usage measures what running tasks use. Fails if agents are connected and none of them responds.
 func (g MonitoringAPI) Usage(ctx context.Context, options ...UsageOptions) (UsageReport, error) {
-	return g.client.Usage(ctx, options...)
+	given := withOptions(arguments{}, options)
+	return invoke[UsageReport](ctx, g.client, "usage", given)
 }
 
 // UsageHistory yields what tasks have used and reserved over time, for up to a week. Agents that do
@@ -52,13 +31,31 @@ func (g MonitoringAPI) UsageHistory(
 	ctx context.Context,
 	options ...UsageHistoryOptions,
 ) (UsageHistory, error) {
-	return g.client.UsageHistory(ctx, options...)
+	given := withOptions(arguments{}, options)
+	return invoke[UsageHistory](ctx, g.client, "usage_history", given)
 }
 
-// Demand says which tasks lack room and which agents are idle, for programs that add or remove
-// machines.
-func (g MonitoringAPI) Demand(ctx context.Context) (Demand, error) {
-	return g.client.Demand(ctx)
+// Status summarizes the cluster. Without a leader it fails with `no_leader` if a majority of the
+// masters responds, and otherwise with `unreachable`.
+func (g MonitoringAPI) Status(
+	ctx context.Context,
+	options ...ClusterStatusOptions,
+) (ClusterStatus, error) {
+	given := withOptions(arguments{}, options)
+	return invoke[ClusterStatus](ctx, g.client, "status", given)
+}
+
+// NodeStatus asks the node of `ClientOptions::socket` about itself, even before its cluster has
+// formed.
+func (g MonitoringAPI) NodeStatus(ctx context.Context) (NodeInfo, error) {
+	given := arguments{}
+	return invoke[NodeInfo](ctx, g.client, "node_status", given)
+}
+
+// Metrics collects the metrics of all masters and connected agents.
+func (g MonitoringAPI) Metrics(ctx context.Context) (ClusterMetrics, error) {
+	given := arguments{}
+	return invoke[ClusterMetrics](ctx, g.client, "metrics", given)
 }
 
 // Events follows the cluster's state, as cluster/events.hpp describes. The first batch comes at
@@ -67,7 +64,8 @@ func (g MonitoringAPI) Events(
 	ctx context.Context,
 	options ...EventOptions,
 ) (*Stream[StateChanges], error) {
-	return g.client.Events(ctx, options...)
+	given := withOptions(arguments{}, options)
+	return openStream[StateChanges](ctx, g.client, "events", given)
 }
 
 // EventHistory lists past deployments, failures, preemptions, drains, absences of agents and
@@ -76,7 +74,8 @@ func (g MonitoringAPI) EventHistory(
 	ctx context.Context,
 	options ...EventHistoryOptions,
 ) (EventHistory, error) {
-	return g.client.EventHistory(ctx, options...)
+	given := withOptions(arguments{}, options)
+	return invoke[EventHistory](ctx, g.client, "event_history", given)
 }
 
 // WatchEventHistory yields that list, and then the events that are new or have repeated, without
@@ -85,5 +84,16 @@ func (g MonitoringAPI) WatchEventHistory(
 	ctx context.Context,
 	options ...EventHistoryOptions,
 ) (*Stream[EventHistory], error) {
-	return g.client.WatchEventHistory(ctx, options...)
+	given := withOptions(arguments{}, options)
+	return openStream[EventHistory](ctx, g.client, "watch_event_history", given)
+}
+
+// Diagnose finds problems and says how to fix them, the most urgent first. An outage is a finding,
+// not an error.
+func (g MonitoringAPI) Diagnose(
+	ctx context.Context,
+	options ...DiagnoseOptions,
+) ([]Finding, error) {
+	given := withOptions(arguments{}, options)
+	return invoke[[]Finding](ctx, g.client, "diagnose", given)
 }

@@ -17,5 +17,6 @@ func (g NetworkAPI) ListRoutes(
 	ctx context.Context,
 	options ...IngressRoutesOptions,
 ) ([]IngressRouteInfo, error) {
-	return g.client.Routes(ctx, options...)
+	given := withOptions(arguments{}, options)
+	return invoke[[]IngressRouteInfo](ctx, g.client, "routes", given)
 }

@@ -18,23 +18,20 @@ func (g PoolAPI) Set(
 	pool PoolSpec,
 	options ...ChangeOptions,
 ) (PoolInfo, error) {
-	return g.client.SetPool(ctx, pool, options...)
+	given := withOptions(arguments{"pool": pool}, options)
+	return invoke[PoolInfo](ctx, g.client, "set_pool", given)
 }
 
 // List lists the node pools by name, with their machines.
 func (g PoolAPI) List(ctx context.Context) ([]PoolInfo, error) {
-	return g.client.Pools(ctx)
+	given := arguments{}
+	return invoke[[]PoolInfo](ctx, g.client, "pools", given)
 }
 
 // Get yields an entry of `List`, or fails with `not_found`.
 func (g PoolAPI) Get(ctx context.Context, name string) (PoolInfo, error) {
-	return g.client.Pool(ctx, name)
-}
-
-// Wait waits until the pool `is_settled` or does not exist. Fails with `failed` if it then has
-// problems, or if it is paused before.
-func (g PoolAPI) Wait(ctx context.Context, name string) error {
-	return g.client.WaitForPool(ctx, name)
+	given := arguments{"name": name}
+	return invoke[PoolInfo](ctx, g.client, "pool", given)
 }
 
 // Pause stops the pool from adding and removing machines.
@@ -43,7 +40,8 @@ func (g PoolAPI) Pause(
 	name string,
 	options ...ChangeOptions,
 ) (PoolInfo, error) {
-	return g.client.PausePool(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[PoolInfo](ctx, g.client, "pause_pool", given)
 }
 
 // Resume continues a pool that an operator or a restore of the masters has paused.
@@ -52,13 +50,16 @@ func (g PoolAPI) Resume(
 	name string,
 	options ...ChangeOptions,
 ) (PoolInfo, error) {
-	return g.client.ResumePool(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[PoolInfo](ctx, g.client, "resume_pool", given)
 }
 
 // Remove begins to drain and delete all machines; the pool ends with the last one. `force` forgets
 // the pool at once, and leaves its machines running.
 func (g PoolAPI) Remove(ctx context.Context, name string, options ...ChangeOptions) error {
-	return g.client.RemovePool(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	_, err := invoke[any](ctx, g.client, "remove_pool", given)
+	return err
 }
 
 // RemoveMachine begins to drain and delete a machine. `force` deletes it at once, with its tasks
@@ -69,5 +70,15 @@ func (g PoolAPI) RemoveMachine(
 	machine string,
 	options ...ChangeOptions,
 ) error {
-	return g.client.RemovePoolMachine(ctx, name, machine, options...)
+	given := withOptions(arguments{"name": name, "machine": machine}, options)
+	_, err := invoke[any](ctx, g.client, "remove_pool_machine", given)
+	return err
+}
+
+// Wait waits until the pool `is_settled` or does not exist. Fails with `failed` if it then has
+// problems, or if it is paused before.
+func (g PoolAPI) Wait(ctx context.Context, name string) error {
+	given := arguments{"name": name}
+	_, err := invoke[any](ctx, g.client, "wait_for_pool", given)
+	return err
 }

@@ -19,7 +19,8 @@ func (g ProjectAPI) Create(
 	name string,
 	options ...CreateProjectOption,
 ) (ProjectInfo, error) {
-	return g.client.CreateProject(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[ProjectInfo](ctx, g.client, "create_project", given)
 }
 
 // CreateTeam creates the project `name`, sets the quota of its role, grants the members their
@@ -30,63 +31,20 @@ func (g ProjectAPI) CreateTeam(
 	name string,
 	options ...TeamOptions,
 ) (TeamInfo, error) {
-	return g.client.CreateTeam(ctx, name, options...)
-}
-
-// List lists the projects by name, including "default" and removed ones that have kept data.
-func (g ProjectAPI) List(ctx context.Context) ([]ProjectInfo, error) {
-	return g.client.Projects(ctx)
-}
-
-// Get yields an entry of `List`, or fails with `not_found`.
-func (g ProjectAPI) Get(ctx context.Context, name string) (ProjectInfo, error) {
-	return g.client.Project(ctx, name)
-}
-
-// Change changes which projects may connect to this one, or its notes.
-func (g ProjectAPI) Change(
-	ctx context.Context,
-	name string,
-	change ProjectChange,
-	options ...ChangeOptions,
-) (ProjectInfo, error) {
-	return g.client.ChangeProject(ctx, name, change, options...)
-}
-
-// Remove removes the project's schedules and services, stops its jobs, and waits for their end. Its
-// volumes and secrets stay by default. An interrupted call can be repeated.
-func (g ProjectAPI) Remove(ctx context.Context, name string, options ...RemoveProjectOption) error {
-	return g.client.RemoveProject(ctx, name, options...)
-}
-
-// Stop pauses the project's schedules, stops its services with dependents first, and waits for
-// their end. Batches continue. An interrupted call can be repeated.
-func (g ProjectAPI) Stop(
-	ctx context.Context,
-	name string,
-	options ...ProjectTransitionOptions,
-) (ProjectTransition, error) {
-	return g.client.StopProject(ctx, name, options...)
-}
-
-// Start undoes `Stop` in the order of the dependencies, and runs exited services again. If a
-// service fails, its dependents stay stopped, and the call fails with `failed`.
-func (g ProjectAPI) Start(
-	ctx context.Context,
-	name string,
-	options ...ProjectTransitionOptions,
-) (ProjectTransition, error) {
-	return g.client.StartProject(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[TeamInfo](ctx, g.client, "create_team", given)
 }
 
 // ListTeams lists the teams by name, including removed ones that have kept data.
 func (g ProjectAPI) ListTeams(ctx context.Context) ([]TeamStatus, error) {
-	return g.client.Teams(ctx)
+	given := arguments{}
+	return invoke[[]TeamStatus](ctx, g.client, "teams", given)
 }
 
 // GetTeam describes a team, or fails with `not_found`.
 func (g ProjectAPI) GetTeam(ctx context.Context, name string) (TeamStatus, error) {
-	return g.client.Team(ctx, name)
+	given := arguments{"name": name}
+	return invoke[TeamStatus](ctx, g.client, "team", given)
 }
 
 // RemoveTeam ends the team's grants, invitations and tokens, stops its work, waits for its end, and
@@ -97,12 +55,68 @@ func (g ProjectAPI) RemoveTeam(
 	name string,
 	options ...RemoveTeamOptions,
 ) error {
-	return g.client.RemoveTeam(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	_, err := invoke[any](ctx, g.client, "remove_team", given)
+	return err
+}
+
+// List lists the projects by name, including "default" and removed ones that have kept data.
+func (g ProjectAPI) List(ctx context.Context) ([]ProjectInfo, error) {
+	given := arguments{}
+	return invoke[[]ProjectInfo](ctx, g.client, "projects", given)
+}
+
+// Get yields an entry of `List`, or fails with `not_found`.
+func (g ProjectAPI) Get(ctx context.Context, name string) (ProjectInfo, error) {
+	given := arguments{"name": name}
+	return invoke[ProjectInfo](ctx, g.client, "project", given)
+}
+
+// Change changes which projects may connect to this one, or its notes.
+func (g ProjectAPI) Change(
+	ctx context.Context,
+	name string,
+	change ProjectChange,
+	options ...ChangeOptions,
+) (ProjectInfo, error) {
+	given := withOptions(arguments{"name": name, "change": change}, options)
+	return invoke[ProjectInfo](ctx, g.client, "change_project", given)
+}
+
+// Stop pauses the project's schedules, stops its services with dependents first, and waits for
+// their end. Batches continue. An interrupted call can be repeated.
+func (g ProjectAPI) Stop(
+	ctx context.Context,
+	name string,
+	options ...ProjectTransitionOptions,
+) (ProjectTransition, error) {
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[ProjectTransition](ctx, g.client, "stop_project", given)
+}
+
+// Start undoes `Stop` in the order of the dependencies, and runs exited services again. If a
+// service fails, its dependents stay stopped, and the call fails with `failed`.
+func (g ProjectAPI) Start(
+	ctx context.Context,
+	name string,
+	options ...ProjectTransitionOptions,
+) (ProjectTransition, error) {
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[ProjectTransition](ctx, g.client, "start_project", given)
+}
+
+// Remove removes the project's schedules and services, stops its jobs, and waits for their end. Its
+// volumes and secrets stay by default. An interrupted call can be repeated.
+func (g ProjectAPI) Remove(ctx context.Context, name string, options ...RemoveProjectOption) error {
+	given := withOptions(arguments{"name": name}, options)
+	_, err := invoke[any](ctx, g.client, "remove_project", given)
+	return err
 }
 
 // Limits lists the cluster's limits, and how much of their shares the visible teams use.
 func (g ProjectAPI) Limits(ctx context.Context, options ...LimitListOptions) (LimitList, error) {
-	return g.client.Limits(ctx, options...)
+	given := withOptions(arguments{}, options)
+	return invoke[LimitList](ctx, g.client, "limits", given)
 }
 
 // SetShares changes how much of these limits a team may use. A lower share refuses only growth.
@@ -111,5 +125,7 @@ func (g ProjectAPI) SetShares(
 	change ShareChange,
 	options ...ChangeOptions,
 ) error {
-	return g.client.SetShares(ctx, change, options...)
+	given := withOptions(arguments{"change": change}, options)
+	_, err := invoke[any](ctx, g.client, "set_shares", given)
+	return err
 }

@@ -12,19 +12,39 @@ type RoleAPI struct{ client *Client }
 // RoleAPI returns that group of calls, with this client's token and project.
 func (c *Client) RoleAPI() RoleAPI { return RoleAPI{c} }
 
+// ReserveResources reserves a part of one agent's resources for a role, in addition to what it has
+// there.
+func (g RoleAPI) ReserveResources(
+	ctx context.Context,
+	agent string,
+	reservation Reservation,
+	options ...ChangeOptions,
+) (AgentInfo, error) {
+	given := withOptions(arguments{"agent": agent, "reservation": reservation}, options)
+	return invoke[AgentInfo](ctx, g.client, "reserve_resources", given)
+}
+
+// UnreserveResources releases all or a part of one of the agent's `reservations`.
+func (g RoleAPI) UnreserveResources(
+	ctx context.Context,
+	agent string,
+	reservation Reservation,
+	options ...ChangeOptions,
+) (AgentInfo, error) {
+	given := withOptions(arguments{"agent": agent, "reservation": reservation}, options)
+	return invoke[AgentInfo](ctx, g.client, "unreserve_resources", given)
+}
+
 // List lists the roles that have a weight, a quota, a framework or tasks.
 func (g RoleAPI) List(ctx context.Context, options ...RoleListOptions) ([]RoleInfo, error) {
-	return g.client.Roles(ctx, options...)
+	given := withOptions(arguments{}, options)
+	return invoke[[]RoleInfo](ctx, g.client, "roles", given)
 }
 
 // Get yields an entry of `List`, or fails with `not_found`.
 func (g RoleAPI) Get(ctx context.Context, role string) (RoleInfo, error) {
-	return g.client.Role(ctx, role)
-}
-
-// Remove removes the role's quota, and then resets its weight. Its jobs and tasks stay.
-func (g RoleAPI) Remove(ctx context.Context, role string, options ...ChangeOptions) error {
-	return g.client.RemoveRole(ctx, role, options...)
+	given := arguments{"role": role}
+	return invoke[RoleInfo](ctx, g.client, "role", given)
 }
 
 // SetWeight sets the role's share relative to other roles, whose default is 1. Yields the role, or
@@ -35,7 +55,8 @@ func (g RoleAPI) SetWeight(
 	weight float64,
 	options ...ChangeOptions,
 ) (RoleInfo, error) {
-	return g.client.SetWeight(ctx, role, weight, options...)
+	given := withOptions(arguments{"role": role, "weight": weight}, options)
+	return invoke[RoleInfo](ctx, g.client, "set_weight", given)
 }
 
 // SetQuota changes the role's quota, and yields the role like `SetWeight`. With `force`, it may be
@@ -46,33 +67,22 @@ func (g RoleAPI) SetQuota(
 	quota QuotaChange,
 	options ...ChangeOptions,
 ) (RoleInfo, error) {
-	return g.client.SetQuota(ctx, role, quota, options...)
+	given := withOptions(arguments{"role": role, "quota": quota}, options)
+	return invoke[RoleInfo](ctx, g.client, "set_quota", given)
 }
 
 // RemoveQuota removes the guarantee and all limits of the role. Its weight stays.
 func (g RoleAPI) RemoveQuota(ctx context.Context, role string, options ...ChangeOptions) error {
-	return g.client.RemoveQuota(ctx, role, options...)
+	given := withOptions(arguments{"role": role}, options)
+	_, err := invoke[any](ctx, g.client, "remove_quota", given)
+	return err
 }
 
-// ReserveResources reserves a part of one agent's resources for a role, in addition to what it has
-// there.
-func (g RoleAPI) ReserveResources(
-	ctx context.Context,
-	agent string,
-	reservation Reservation,
-	options ...ChangeOptions,
-) (AgentInfo, error) {
-	return g.client.ReserveResources(ctx, agent, reservation, options...)
-}
-
-// UnreserveResources releases all or a part of one of the agent's `reservations`.
-func (g RoleAPI) UnreserveResources(
-	ctx context.Context,
-	agent string,
-	reservation Reservation,
-	options ...ChangeOptions,
-) (AgentInfo, error) {
-	return g.client.UnreserveResources(ctx, agent, reservation, options...)
+// Remove removes the role's quota, and then resets its weight. Its jobs and tasks stay.
+func (g RoleAPI) Remove(ctx context.Context, role string, options ...ChangeOptions) error {
+	given := withOptions(arguments{"role": role}, options)
+	_, err := invoke[any](ctx, g.client, "remove_role", given)
+	return err
 }
 
 // ListReservations lists the reservations of whole agents.
@@ -80,7 +90,8 @@ func (g RoleAPI) ListReservations(
 	ctx context.Context,
 	options ...RoleListOptions,
 ) ([]AgentReservation, error) {
-	return g.client.Reservations(ctx, options...)
+	given := withOptions(arguments{}, options)
+	return invoke[[]AgentReservation](ctx, g.client, "reservations", given)
 }
 
 // ReserveAgents reserves whole agents for a role. The leader chooses those on which the fewest
@@ -90,7 +101,8 @@ func (g RoleAPI) ReserveAgents(
 	spec AgentReservationSpec,
 	options ...ChangeOptions,
 ) (AgentReservation, error) {
-	return g.client.ReserveAgents(ctx, spec, options...)
+	given := withOptions(arguments{"spec": spec}, options)
+	return invoke[AgentReservation](ctx, g.client, "reserve_agents", given)
 }
 
 // RemoveReservation releases the agents of an entry of `ListReservations`.
@@ -99,5 +111,7 @@ func (g RoleAPI) RemoveReservation(
 	name string,
 	options ...ChangeOptions,
 ) error {
-	return g.client.RemoveReservation(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	_, err := invoke[any](ctx, g.client, "remove_reservation", given)
+	return err
 }

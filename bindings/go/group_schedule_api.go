@@ -18,26 +18,20 @@ func (g ScheduleAPI) Set(
 	spec JobSpec,
 	options ...ChangeOptions,
 ) (ScheduleInfo, error) {
-	return g.client.SetSchedule(ctx, spec, options...)
+	given := withOptions(arguments{"spec": spec}, options)
+	return invoke[ScheduleInfo](ctx, g.client, "set_schedule", given)
 }
 
 // List lists the schedules by name.
 func (g ScheduleAPI) List(ctx context.Context) ([]ScheduleInfo, error) {
-	return g.client.Schedules(ctx)
+	given := arguments{}
+	return invoke[[]ScheduleInfo](ctx, g.client, "schedules", given)
 }
 
 // Get yields a schedule with its spec, or fails with `not_found`.
 func (g ScheduleAPI) Get(ctx context.Context, name string) (ScheduleInfo, error) {
-	return g.client.Schedule(ctx, name)
-}
-
-// Run starts a run now. If one that began in the same second is still active, it yields that one.
-func (g ScheduleAPI) Run(
-	ctx context.Context,
-	name string,
-	options ...ChangeOptions,
-) (JobHandle, error) {
-	return g.client.RunSchedule(ctx, name, options...)
+	given := arguments{"name": name}
+	return invoke[ScheduleInfo](ctx, g.client, "schedule", given)
 }
 
 // Pause starts no further runs. Those that have begun continue.
@@ -46,7 +40,8 @@ func (g ScheduleAPI) Pause(
 	name string,
 	options ...ChangeOptions,
 ) (ScheduleInfo, error) {
-	return g.client.PauseSchedule(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[ScheduleInfo](ctx, g.client, "pause_schedule", given)
 }
 
 // Resume starts runs again, but not those that were due during the pause.
@@ -55,10 +50,23 @@ func (g ScheduleAPI) Resume(
 	name string,
 	options ...ChangeOptions,
 ) (ScheduleInfo, error) {
-	return g.client.ResumeSchedule(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[ScheduleInfo](ctx, g.client, "resume_schedule", given)
+}
+
+// Run starts a run now. If one that began in the same second is still active, it yields that one.
+func (g ScheduleAPI) Run(
+	ctx context.Context,
+	name string,
+	options ...ChangeOptions,
+) (JobHandle, error) {
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[JobHandle](ctx, g.client, "run_schedule", given)
 }
 
 // Remove removes a schedule. Runs that have begun continue.
 func (g ScheduleAPI) Remove(ctx context.Context, name string, options ...ChangeOptions) error {
-	return g.client.RemoveSchedule(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	_, err := invoke[any](ctx, g.client, "remove_schedule", given)
+	return err
 }

@@ -14,12 +14,14 @@ func (c *Client) SecretAPI() SecretAPI { return SecretAPI{c} }
 
 // List lists the secrets, without their values.
 func (g SecretAPI) List(ctx context.Context) ([]SecretInfo, error) {
-	return g.client.Secrets(ctx)
+	given := arguments{}
+	return invoke[[]SecretInfo](ctx, g.client, "secrets", given)
 }
 
 // Get yields an entry of `List`, or fails with `not_found`.
 func (g SecretAPI) Get(ctx context.Context, name string) (SecretInfo, error) {
-	return g.client.Secret(ctx, name)
+	given := arguments{"name": name}
+	return invoke[SecretInfo](ctx, g.client, "secret", given)
 }
 
 // Set stores a secret or replaces its value. Fails if `connect` has named remote masters without
@@ -30,21 +32,26 @@ func (g SecretAPI) Set(
 	value []byte,
 	options ...ChangeOptions,
 ) (SecretInfo, error) {
-	return g.client.SetSecret(ctx, name, value, options...)
+	given := withOptions(arguments{"name": name, "value": value}, options)
+	return invoke[SecretInfo](ctx, g.client, "set_secret", given)
 }
 
 // Remove removes a secret. Running tasks keep its value, but cannot start again.
 func (g SecretAPI) Remove(ctx context.Context, name string, options ...ChangeOptions) error {
-	return g.client.RemoveSecret(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	_, err := invoke[any](ctx, g.client, "remove_secret", given)
+	return err
 }
 
 // JobsUsing yields the ids of the active jobs that use the secret, as far as the caller may see
 // them.
 func (g SecretAPI) JobsUsing(ctx context.Context, name string) ([]string, error) {
-	return g.client.JobsUsingSecret(ctx, name)
+	given := arguments{"name": name}
+	return invoke[[]string](ctx, g.client, "jobs_using_secret", given)
 }
 
 // Reseal encrypts all secrets again with the masters' newest key, and yields them.
 func (g SecretAPI) Reseal(ctx context.Context) ([]SecretInfo, error) {
-	return g.client.ResealSecrets(ctx)
+	given := arguments{}
+	return invoke[[]SecretInfo](ctx, g.client, "reseal_secrets", given)
 }

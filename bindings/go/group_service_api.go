@@ -19,29 +19,15 @@ func (g ServiceAPI) Deploy(
 	spec JobSpec,
 	options ...ChangeOptions,
 ) (Deployment, error) {
-	return g.client.Deploy(ctx, spec, options...)
-}
-
-// List lists the services by name.
-func (g ServiceAPI) List(ctx context.Context) ([]ServiceInfo, error) {
-	return g.client.Services(ctx)
-}
-
-// Get yields a service with its versions, or fails with `not_found`.
-func (g ServiceAPI) Get(ctx context.Context, name string) (ServiceInfo, error) {
-	return g.client.Service(ctx, name)
-}
-
-// Spec yields the spec of the version that serves or is being deployed, with the present number of
-// instances, so that it can be changed and deployed.
-func (g ServiceAPI) Spec(ctx context.Context, name string) (JobSpec, error) {
-	return g.client.ServiceSpec(ctx, name)
+	given := withOptions(arguments{"spec": spec}, options)
+	return invoke[Deployment](ctx, g.client, "deploy", given)
 }
 
 // Wait completes when the goal is reached, or the deployment waits for `Promote` or is paused.
 // Fails with `failed` and the reasons otherwise. It keeps waiting while no master leads.
 func (g ServiceAPI) Wait(ctx context.Context, deployment Deployment) (DeploymentProgress, error) {
-	return g.client.WaitDeployment(ctx, deployment)
+	given := arguments{"deployment": deployment}
+	return invoke[DeploymentProgress](ctx, g.client, "wait_deployment", given)
 }
 
 // Watch yields each step of that wait. The last one has an outcome other than `open`.
@@ -49,7 +35,37 @@ func (g ServiceAPI) Watch(
 	ctx context.Context,
 	deployment Deployment,
 ) (*Stream[DeploymentProgress], error) {
-	return g.client.WatchDeployment(ctx, deployment)
+	given := arguments{"deployment": deployment}
+	return openStream[DeploymentProgress](ctx, g.client, "watch_deployment", given)
+}
+
+// List lists the services by name.
+func (g ServiceAPI) List(ctx context.Context) ([]ServiceInfo, error) {
+	given := arguments{}
+	return invoke[[]ServiceInfo](ctx, g.client, "services", given)
+}
+
+// Get yields a service with its versions, or fails with `not_found`.
+func (g ServiceAPI) Get(ctx context.Context, name string) (ServiceInfo, error) {
+	given := arguments{"name": name}
+	return invoke[ServiceInfo](ctx, g.client, "service", given)
+}
+
+// Spec yields the spec of the version that serves or is being deployed, with the present number of
+// instances, so that it can be changed and deployed.
+func (g ServiceAPI) Spec(ctx context.Context, name string) (JobSpec, error) {
+	given := arguments{"name": name}
+	return invoke[JobSpec](ctx, g.client, "service_spec", given)
+}
+
+// DiffVersions lists the fields that differ between two versions of a service.
+func (g ServiceAPI) DiffVersions(
+	ctx context.Context,
+	name string,
+	options ...VersionDiffOptions,
+) (VersionDiff, error) {
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[VersionDiff](ctx, g.client, "diff_versions", given)
 }
 
 // Scale sets the number of instances. `force` lets an ordered service lose its majority at once.
@@ -59,21 +75,8 @@ func (g ServiceAPI) Scale(
 	instances int,
 	options ...ChangeOptions,
 ) (Deployment, error) {
-	return g.client.Scale(ctx, name, instances, options...)
-}
-
-// Scaling yields the scaling rules of a service with their latest values and decisions.
-func (g ServiceAPI) Scaling(ctx context.Context, name string) (ScalingInfo, error) {
-	return g.client.Scaling(ctx, name)
-}
-
-// Restart replaces all instances by new ones with the same spec. `force` is as for `Deploy`.
-func (g ServiceAPI) Restart(
-	ctx context.Context,
-	name string,
-	options ...ChangeOptions,
-) (Deployment, error) {
-	return g.client.Restart(ctx, name, options...)
+	given := withOptions(arguments{"name": name, "instances": instances}, options)
+	return invoke[Deployment](ctx, g.client, "scale", given)
 }
 
 // Rollback returns to an earlier version. `force` is as for `Deploy`.
@@ -82,7 +85,18 @@ func (g ServiceAPI) Rollback(
 	name string,
 	options ...RollbackOption,
 ) (Deployment, error) {
-	return g.client.Rollback(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[Deployment](ctx, g.client, "rollback", given)
+}
+
+// Restart replaces all instances by new ones with the same spec. `force` is as for `Deploy`.
+func (g ServiceAPI) Restart(
+	ctx context.Context,
+	name string,
+	options ...ChangeOptions,
+) (Deployment, error) {
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[Deployment](ctx, g.client, "restart", given)
 }
 
 // Promote continues a deployment that waits for a manual promotion.
@@ -91,7 +105,8 @@ func (g ServiceAPI) Promote(
 	name string,
 	options ...ChangeOptions,
 ) (Deployment, error) {
-	return g.client.Promote(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[Deployment](ctx, g.client, "promote", given)
 }
 
 // PauseDeployment holds the deployment of a service at its present instances.
@@ -100,7 +115,8 @@ func (g ServiceAPI) PauseDeployment(
 	name string,
 	options ...ChangeOptions,
 ) (Deployment, error) {
-	return g.client.PauseDeployment(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[Deployment](ctx, g.client, "pause_deployment", given)
 }
 
 // ResumeDeployment continues a paused deployment.
@@ -109,7 +125,8 @@ func (g ServiceAPI) ResumeDeployment(
 	name string,
 	options ...ChangeOptions,
 ) (Deployment, error) {
-	return g.client.ResumeDeployment(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[Deployment](ctx, g.client, "resume_deployment", given)
 }
 
 // CancelDeployment returns to the version before the current deployment.
@@ -118,7 +135,8 @@ func (g ServiceAPI) CancelDeployment(
 	name string,
 	options ...ChangeOptions,
 ) (Deployment, error) {
-	return g.client.CancelDeployment(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[Deployment](ctx, g.client, "cancel_deployment", given)
 }
 
 // Remove stops all instances, and then removes the service. Its volumes stay.
@@ -127,16 +145,8 @@ func (g ServiceAPI) Remove(
 	name string,
 	options ...ChangeOptions,
 ) (Deployment, error) {
-	return g.client.RemoveService(ctx, name, options...)
-}
-
-// DiffVersions lists the fields that differ between two versions of a service.
-func (g ServiceAPI) DiffVersions(
-	ctx context.Context,
-	name string,
-	options ...VersionDiffOptions,
-) (VersionDiff, error) {
-	return g.client.DiffVersions(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[Deployment](ctx, g.client, "remove_service", given)
 }
 
 // ListInstances lists the addresses of running instances.
@@ -144,7 +154,8 @@ func (g ServiceAPI) ListInstances(
 	ctx context.Context,
 	options ...InstancesOptions,
 ) ([]InstanceInfo, error) {
-	return g.client.Instances(ctx, options...)
+	given := withOptions(arguments{}, options)
+	return invoke[[]InstanceInfo](ctx, g.client, "instances", given)
 }
 
 // WatchInstances yields that list now and after each change, without end.
@@ -152,5 +163,12 @@ func (g ServiceAPI) WatchInstances(
 	ctx context.Context,
 	options ...InstancesOptions,
 ) (*Stream[[]InstanceInfo], error) {
-	return g.client.WatchInstances(ctx, options...)
+	given := withOptions(arguments{}, options)
+	return openStream[[]InstanceInfo](ctx, g.client, "watch_instances", given)
+}
+
+// Scaling yields the scaling rules of a service with their latest values and decisions.
+func (g ServiceAPI) Scaling(ctx context.Context, name string) (ScalingInfo, error) {
+	given := arguments{"name": name}
+	return invoke[ScalingInfo](ctx, g.client, "scaling", given)
 }

@@ -6,7 +6,9 @@ import (
 	"context"
 )
 
-// TaskAPI has the calls for tasks, with their logs and files.
+// TaskAPI has the calls for tasks, with their logs and files. A `task` is an id, "FRAMEWORK/ID", an
+// instance ("db.0"), or a job or service that has one running task. Calls that only read take its
+// latest task if none runs.
 type TaskAPI struct{ client *Client }
 
 // TaskAPI returns that group of calls, with this client's token and project.
@@ -15,44 +17,61 @@ func (c *Client) TaskAPI() TaskAPI { return TaskAPI{c} }
 // List lists the tasks that wait, run or have ended. Fails with `truncated` if more are waiting
 // than the masters list: 10,000 in all, or about 2,000 of one array.
 func (g TaskAPI) List(ctx context.Context, options ...TaskListOptions) ([]TaskInfo, error) {
-	return g.client.Tasks(ctx, options...)
+	given := withOptions(arguments{}, options)
+	return invoke[[]TaskInfo](ctx, g.client, "tasks", given)
 }
 
 // Get describes one task, with its specification and the times of its launch.
 func (g TaskAPI) Get(ctx context.Context, task string) (TaskDescription, error) {
-	return g.client.Task(ctx, task)
-}
-
-// Wait waits until the task has ended, in whatever state.
-func (g TaskAPI) Wait(ctx context.Context, task TaskInfo) (TaskInfo, error) {
-	return g.client.WaitTask(ctx, task)
+	given := arguments{"task": task}
+	return invoke[TaskDescription](ctx, g.client, "task", given)
 }
 
 // Kill asks the task with this id to end, and kills it after its grace period. A service replaces
 // it. A task of an array is cancelled, and the others continue. In other batches, it is a failed
 // attempt.
 func (g TaskAPI) Kill(ctx context.Context, id string, options ...ChangeOptions) (TaskInfo, error) {
-	return g.client.KillTask(ctx, id, options...)
+	given := withOptions(arguments{"id": id}, options)
+	return invoke[TaskInfo](ctx, g.client, "kill_task", given)
 }
 
 // Signal sends the signal with this number to the command of a running task.
 func (g TaskAPI) Signal(ctx context.Context, task string, signal int) error {
-	return g.client.SignalTask(ctx, task, signal)
+	given := arguments{"task": task, "signal": signal}
+	_, err := invoke[any](ctx, g.client, "signal_task", given)
+	return err
 }
 
 // Pause suspends all processes of a running task. It keeps its resources, and its checks continue.
 func (g TaskAPI) Pause(ctx context.Context, task string) error {
-	return g.client.PauseTask(ctx, task)
+	given := arguments{"task": task}
+	_, err := invoke[any](ctx, g.client, "pause_task", given)
+	return err
 }
 
 // Resume lets the processes of a paused task continue.
 func (g TaskAPI) Resume(ctx context.Context, task string) error {
-	return g.client.ResumeTask(ctx, task)
+	given := arguments{"task": task}
+	_, err := invoke[any](ctx, g.client, "resume_task", given)
+	return err
 }
 
 // Processes lists the processes of a running task that has an image.
 func (g TaskAPI) Processes(ctx context.Context, task string) ([]ProcessInfo, error) {
-	return g.client.Processes(ctx, task)
+	given := arguments{"task": task}
+	return invoke[[]ProcessInfo](ctx, g.client, "processes", given)
+}
+
+// FileChanges lists the files outside volumes in which a running task differs from its image.
+func (g TaskAPI) FileChanges(ctx context.Context, task string) ([]FileChange, error) {
+	given := arguments{"task": task}
+	return invoke[[]FileChange](ctx, g.client, "file_changes", given)
+}
+
+// Wait waits until the task has ended, in whatever state.
+func (g TaskAPI) Wait(ctx context.Context, task TaskInfo) (TaskInfo, error) {
+	given := arguments{"task": task}
+	return invoke[TaskInfo](ctx, g.client, "wait_task", given)
 }
 
 // Logs reads the output of a task, of all tasks of a job or service, or of a schedule's latest run.
@@ -64,7 +83,8 @@ func (g TaskAPI) Logs(
 	name string,
 	options ...LogsOptions,
 ) (*Stream[LogEvent], error) {
-	return g.client.Logs(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return openStream[LogEvent](ctx, g.client, "logs", given)
 }
 
 // SearchLogs searches the output of running and ended tasks on their agents, and merges the lines
@@ -74,18 +94,15 @@ func (g TaskAPI) SearchLogs(
 	ctx context.Context,
 	options ...LogSearchOptions,
 ) (*Stream[LogBatch], error) {
-	return g.client.SearchLogs(ctx, options...)
+	given := withOptions(arguments{}, options)
+	return openStream[LogBatch](ctx, g.client, "search_logs", given)
 }
 
 // Files lists a directory of the task's sandbox, sorted by name. An empty path is the sandbox
 // itself.
 func (g TaskAPI) Files(ctx context.Context, task string, path string) ([]FileInfo, error) {
-	return g.client.Files(ctx, task, path)
-}
-
-// FileChanges lists the files outside volumes in which a running task differs from its image.
-func (g TaskAPI) FileChanges(ctx context.Context, task string) ([]FileChange, error) {
-	return g.client.FileChanges(ctx, task)
+	given := arguments{"task": task, "path": path}
+	return invoke[[]FileInfo](ctx, g.client, "files", given)
 }
 
 // ReadFile reads a file of the task's sandbox in parts.
@@ -95,7 +112,8 @@ func (g TaskAPI) ReadFile(
 	path string,
 	options ...ReadFileOptions,
 ) (*Stream[[]byte], error) {
-	return g.client.ReadFile(ctx, task, path, options...)
+	given := withOptions(arguments{"task": task, "path": path}, options)
+	return openStream[[]byte](ctx, g.client, "read_file", given)
 }
 
 // CopyTo copies a file or directory of this machine into a running task. If `destination` is a
@@ -108,7 +126,9 @@ func (g TaskAPI) CopyTo(
 	destination string,
 	options ...CopyFilesOptions,
 ) error {
-	return g.client.CopyToTask(ctx, task, source, destination, options...)
+	given := withOptions(arguments{"task": task, "source": source, "destination": destination}, options)
+	_, err := invoke[any](ctx, g.client, "copy_to_task", given)
+	return err
 }
 
 // CopyFrom copies a file or directory of a task to this machine, by the rules of `CopyTo`. Of an
@@ -120,5 +140,7 @@ func (g TaskAPI) CopyFrom(
 	destination string,
 	options ...CopyFilesOptions,
 ) error {
-	return g.client.CopyFromTask(ctx, task, source, destination, options...)
+	given := withOptions(arguments{"task": task, "source": source, "destination": destination}, options)
+	_, err := invoke[any](ctx, g.client, "copy_from_task", given)
+	return err
 }

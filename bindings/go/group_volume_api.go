@@ -6,7 +6,8 @@ import (
 	"context"
 )
 
-// VolumeAPI has the calls for persistent volumes and their backups.
+// VolumeAPI has the calls for persistent volumes and their backups. An expected revision is that of
+// the volume's service.
 type VolumeAPI struct{ client *Client }
 
 // VolumeAPI returns that group of calls, with this client's token and project.
@@ -14,7 +15,8 @@ func (c *Client) VolumeAPI() VolumeAPI { return VolumeAPI{c} }
 
 // List lists persistent volumes. Fails instead of returning an empty list if no agent responds.
 func (g VolumeAPI) List(ctx context.Context, options ...VolumeLookupOptions) (VolumeList, error) {
-	return g.client.Volumes(ctx, options...)
+	given := withOptions(arguments{}, options)
+	return invoke[VolumeList](ctx, g.client, "volumes", given)
 }
 
 // Remove deletes a volume with its data. Fails while a task uses it or an instance needs it.
@@ -23,7 +25,8 @@ func (g VolumeAPI) Remove(
 	volume string,
 	options ...VolumeLookupOptions,
 ) ([]VolumeRef, error) {
-	return g.client.RemoveVolume(ctx, volume, options...)
+	given := withOptions(arguments{"volume": volume}, options)
+	return invoke[[]VolumeRef](ctx, g.client, "remove_volume", given)
 }
 
 // Assign lets only tasks of this role mount the volume. Running tasks keep their mounts.
@@ -33,7 +36,8 @@ func (g VolumeAPI) Assign(
 	role string,
 	options ...VolumeLookupOptions,
 ) ([]VolumeRef, error) {
-	return g.client.AssignVolume(ctx, volume, role, options...)
+	given := withOptions(arguments{"volume": volume, "role": role}, options)
+	return invoke[[]VolumeRef](ctx, g.client, "assign_volume", given)
 }
 
 // Share lets tasks of all roles mount the volume.
@@ -42,7 +46,8 @@ func (g VolumeAPI) Share(
 	volume string,
 	options ...VolumeLookupOptions,
 ) ([]VolumeRef, error) {
-	return g.client.ShareVolume(ctx, volume, options...)
+	given := withOptions(arguments{"volume": volume}, options)
+	return invoke[[]VolumeRef](ctx, g.client, "share_volume", given)
 }
 
 // Use restarts the volume's instance on the chosen copy. No other copy is deleted.
@@ -51,7 +56,8 @@ func (g VolumeAPI) Use(
 	volume string,
 	options ...UseVolumeOption,
 ) (VolumeRef, error) {
-	return g.client.UseVolume(ctx, volume, options...)
+	given := withOptions(arguments{"volume": volume}, options)
+	return invoke[VolumeRef](ctx, g.client, "use_volume", given)
 }
 
 // Grow deploys a version of the volume's service in which this volume of each instance is larger.
@@ -61,7 +67,8 @@ func (g VolumeAPI) Grow(
 	bytes uint64,
 	options ...GrowVolumeOption,
 ) (Deployment, error) {
-	return g.client.GrowVolume(ctx, volume, bytes, options...)
+	given := withOptions(arguments{"volume": volume, "bytes": bytes}, options)
+	return invoke[Deployment](ctx, g.client, "grow_volume", given)
 }
 
 // Move begins to move an instance ("db.0"), or the one that has this volume, to another agent.
@@ -70,17 +77,21 @@ func (g VolumeAPI) Move(
 	volume string,
 	options ...MoveVolumeOption,
 ) (VolumeMoveInfo, error) {
-	return g.client.MoveVolume(ctx, volume, options...)
+	given := withOptions(arguments{"volume": volume}, options)
+	return invoke[VolumeMoveInfo](ctx, g.client, "move_volume", given)
 }
 
 // CancelMove stops a move. The instance stays where it is.
 func (g VolumeAPI) CancelMove(ctx context.Context, volume string, options ...ChangeOptions) error {
-	return g.client.CancelVolumeMove(ctx, volume, options...)
+	given := withOptions(arguments{"volume": volume}, options)
+	_, err := invoke[any](ctx, g.client, "cancel_volume_move", given)
+	return err
 }
 
 // Wait waits until the move is done. Fails if the instance stays where it was.
 func (g VolumeAPI) Wait(ctx context.Context, move VolumeMoveInfo) (VolumeMoveInfo, error) {
-	return g.client.WaitMove(ctx, move)
+	given := arguments{"move": move}
+	return invoke[VolumeMoveInfo](ctx, g.client, "wait_move", given)
 }
 
 // Watch yields the states of a move as it proceeds. Fails if the instance stays where it was.
@@ -88,7 +99,8 @@ func (g VolumeAPI) Watch(
 	ctx context.Context,
 	move VolumeMoveInfo,
 ) (*Stream[VolumeMoveInfo], error) {
-	return g.client.WatchVolumeMove(ctx, move)
+	given := arguments{"move": move}
+	return openStream[VolumeMoveInfo](ctx, g.client, "watch_volume_move", given)
 }
 
 // Snapshot copies a volume, or all of a service or instance, as they are at one moment. The
@@ -98,7 +110,8 @@ func (g VolumeAPI) Snapshot(
 	source string,
 	options ...SnapshotVolumeOptions,
 ) (VolumeResult, error) {
-	return g.client.SnapshotVolumes(ctx, source, options...)
+	given := withOptions(arguments{"source": source}, options)
+	return invoke[VolumeResult](ctx, g.client, "snapshot_volumes", given)
 }
 
 // Copy copies a volume to another name or agent. A plain name means the volume's own project.
@@ -108,7 +121,8 @@ func (g VolumeAPI) Copy(
 	copy string,
 	options ...CopyVolumeOptions,
 ) (VolumeResult, error) {
-	return g.client.CopyVolume(ctx, volume, copy, options...)
+	given := withOptions(arguments{"volume": volume, "copy": copy}, options)
+	return invoke[VolumeResult](ctx, g.client, "copy_volume", given)
 }
 
 // BackUp backs up a volume, or all of a service or instance. `place` is a new file or a directory
@@ -120,38 +134,8 @@ func (g VolumeAPI) BackUp(
 	place string,
 	options ...VolumeBackupOptions,
 ) (VolumeResult, error) {
-	return g.client.BackUpVolumes(ctx, name, place, options...)
-}
-
-// BackUpWithProgress runs `BackUp` while the stream is read, and yields its result in parts.
-func (g VolumeAPI) BackUpWithProgress(
-	ctx context.Context,
-	name string,
-	place string,
-	options ...VolumeBackupOptions,
-) (*Stream[VolumeResult], error) {
-	return g.client.BackUpVolumesWithProgress(ctx, name, place, options...)
-}
-
-// Restore restores a backup of `BackUp`; "-" is the standard input. All files are verified before a
-// task is stopped. An error's outcome is `maybe` if data may have changed.
-func (g VolumeAPI) Restore(
-	ctx context.Context,
-	name string,
-	place string,
-	options ...VolumeRestoreOptions,
-) (VolumeResult, error) {
-	return g.client.RestoreVolumes(ctx, name, place, options...)
-}
-
-// RestoreWithProgress runs `Restore` while the stream is read, and yields its result in parts.
-func (g VolumeAPI) RestoreWithProgress(
-	ctx context.Context,
-	name string,
-	place string,
-	options ...VolumeRestoreOptions,
-) (*Stream[VolumeResult], error) {
-	return g.client.RestoreVolumesWithProgress(ctx, name, place, options...)
+	given := withOptions(arguments{"name": name, "place": place}, options)
+	return invoke[VolumeResult](ctx, g.client, "back_up_volumes", given)
 }
 
 // ListBackups lists the latest files that `BackUp` has written, the newest first. The masters
@@ -160,12 +144,15 @@ func (g VolumeAPI) ListBackups(
 	ctx context.Context,
 	options ...VolumeBackupListOptions,
 ) ([]VolumeBackupInfo, error) {
-	return g.client.VolumeBackups(ctx, options...)
+	given := withOptions(arguments{}, options)
+	return invoke[[]VolumeBackupInfo](ctx, g.client, "volume_backups", given)
 }
 
 // ForgetBackup removes an entry of `ListBackups` from that list. Its file stays.
 func (g VolumeAPI) ForgetBackup(ctx context.Context, name string, place string) error {
-	return g.client.ForgetVolumeBackup(ctx, name, place)
+	given := arguments{"name": name, "place": place}
+	_, err := invoke[any](ctx, g.client, "forget_volume_backup", given)
+	return err
 }
 
 // Protection lists the volumes that jobs mount or that have scheduled backups, also those of lost
@@ -174,7 +161,8 @@ func (g VolumeAPI) Protection(
 	ctx context.Context,
 	options ...VolumeBackupListOptions,
 ) (VolumeProtectionList, error) {
-	return g.client.VolumeProtection(ctx, options...)
+	given := withOptions(arguments{}, options)
+	return invoke[VolumeProtectionList](ctx, g.client, "volume_protection", given)
 }
 
 // Recover restores the scheduled backups of a volume, an instance or a service; with an empty name,
@@ -186,16 +174,8 @@ func (g VolumeAPI) Recover(
 	name string,
 	options ...RecoverVolumeOptions,
 ) (VolumeResult, error) {
-	return g.client.RecoverVolumes(ctx, name, options...)
-}
-
-// RemoveRecoveryPoints deletes all scheduled backups of a volume, an instance or a service.
-func (g VolumeAPI) RemoveRecoveryPoints(
-	ctx context.Context,
-	name string,
-	options ...RemoveRecoveryPointsOptions,
-) error {
-	return g.client.RemoveRecoveryPoints(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[VolumeResult](ctx, g.client, "recover_volumes", given)
 }
 
 // ListRestores lists the restores of scheduled backups that are under way, or have ended in the
@@ -204,7 +184,8 @@ func (g VolumeAPI) ListRestores(
 	ctx context.Context,
 	options ...VolumeBackupListOptions,
 ) (VolumeRestoreList, error) {
-	return g.client.VolumeRestores(ctx, options...)
+	given := withOptions(arguments{}, options)
+	return invoke[VolumeRestoreList](ctx, g.client, "volume_restores", given)
 }
 
 // CancelRestore cancels the restores of a volume, an instance or a service; with an empty name,
@@ -215,5 +196,51 @@ func (g VolumeAPI) CancelRestore(
 	name string,
 	options ...CancelRestoreOptions,
 ) (VolumeRestoreList, error) {
-	return g.client.CancelVolumeRestore(ctx, name, options...)
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[VolumeRestoreList](ctx, g.client, "cancel_volume_restore", given)
+}
+
+// RemoveRecoveryPoints deletes all scheduled backups of a volume, an instance or a service.
+func (g VolumeAPI) RemoveRecoveryPoints(
+	ctx context.Context,
+	name string,
+	options ...RemoveRecoveryPointsOptions,
+) error {
+	given := withOptions(arguments{"name": name}, options)
+	_, err := invoke[any](ctx, g.client, "remove_recovery_points", given)
+	return err
+}
+
+// Restore restores a backup of `BackUp`; "-" is the standard input. All files are verified before a
+// task is stopped. An error's outcome is `maybe` if data may have changed.
+func (g VolumeAPI) Restore(
+	ctx context.Context,
+	name string,
+	place string,
+	options ...VolumeRestoreOptions,
+) (VolumeResult, error) {
+	given := withOptions(arguments{"name": name, "place": place}, options)
+	return invoke[VolumeResult](ctx, g.client, "restore_volumes", given)
+}
+
+// BackUpWithProgress runs `BackUp` while the stream is read, and yields its result in parts.
+func (g VolumeAPI) BackUpWithProgress(
+	ctx context.Context,
+	name string,
+	place string,
+	options ...VolumeBackupOptions,
+) (*Stream[VolumeResult], error) {
+	given := withOptions(arguments{"name": name, "place": place}, options)
+	return openStream[VolumeResult](ctx, g.client, "back_up_volumes_with_progress", given)
+}
+
+// RestoreWithProgress runs `Restore` while the stream is read, and yields its result in parts.
+func (g VolumeAPI) RestoreWithProgress(
+	ctx context.Context,
+	name string,
+	place string,
+	options ...VolumeRestoreOptions,
+) (*Stream[VolumeResult], error) {
+	given := withOptions(arguments{"name": name, "place": place}, options)
+	return openStream[VolumeResult](ctx, g.client, "restore_volumes_with_progress", given)
 }

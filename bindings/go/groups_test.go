@@ -56,31 +56,28 @@ func echoOf(ctx context.Context, method reflect.Value) string {
 		call = method.CallSlice
 	}
 	results := call(given)
-	return fmt.Sprint(results[len(results)-1], " ", method.Type())
+	return fmt.Sprint(results[len(results)-1])
 }
 
-func TestEachCallIsInOneGroupWithTheSameArguments(t *testing.T) {
+func TestEachCallIsInOneGroup(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	client := reflect.ValueOf((&Client{connection: echoTransport{}}).WithProject("shop"))
-	flat := map[string]reflect.Value{}
-	grouped := map[string][]string{}
+	shop := (&Client{connection: echoTransport{}}).WithProject("shop")
+	client := reflect.ValueOf(shop)
+	sent := map[string][]string{}
 	for i := 0; i < client.NumMethod(); i++ {
-		name, method := client.Type().Method(i).Name, client.Method(i)
-		flat[strings.ToLower(name)] = method
-		if strings.HasSuffix(name, "API") && method.Type().NumIn() == 0 {
-			group := method.Call(nil)[0]
+		if strings.HasSuffix(client.Type().Method(i).Name, "API") {
+			group := client.Method(i).Call(nil)[0]
 			for j := 0; j < group.NumMethod(); j++ {
-				echo := echoOf(ctx, group.Method(j))
-				call, _, _ := strings.Cut(echo, " ")
-				grouped[call] = append(grouped[call], echo)
+				call, rest, _ := strings.Cut(echoOf(ctx, group.Method(j)), " ")
+				sent[call] = append(sent[call], rest)
 			}
 		}
 	}
+	ending := fmt.Sprintf(" <nil> %p %p", shop, ctx)
 	for call := range methods {
-		want := []string{echoOf(ctx, flat[strings.ReplaceAll(call, "_", "")])}
-		if !reflect.DeepEqual(grouped[call], want) {
-			t.Errorf("the groups send %q, want %q", grouped[call], want)
+		if len(sent[call]) != 1 || !strings.HasSuffix(sent[call][0], ending) {
+			t.Errorf("the groups send %s as %q, want it once, ending in %q", call, sent[call], ending)
 		}
 	}
 }

@@ -65,7 +65,7 @@ func TestHTTPRepeatsALostChangeWithItsKey(t *testing.T) {
 	url, bodies := scriptedMaster(t, "", httpSuccess+"{}", httpSuccess+"{}")
 	client := httpClientOf(t, time.Minute, url)
 	for i := 0; i < 2; i++ {
-		if _, err := client.Restart(context.Background(), "web"); err != nil {
+		if _, err := client.ServiceAPI().Restart(context.Background(), "web"); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -82,7 +82,7 @@ func TestHTTPReportsWhetherACommandMayHaveRun(t *testing.T) {
 		"HTTP/1.0 404 No\r\n\r\n" + `{"error":"there is no POST /x","code":"not_found"}`: {Code: ErrUnsupported},
 	} {
 		url, bodies := scriptedMaster(t, response, httpSuccess+"{}")
-		_, err := httpClientOf(t, time.Minute, url).Exec(context.Background(), "web", []string{"true"})
+		_, err := httpClientOf(t, time.Minute, url).ExecAPI().Run(context.Background(), "web", []string{"true"})
 		if !errors.Is(err, wanted.Code) || MayHaveBeenApplied(err) != wanted.MayHaveBeenApplied || len(bodies) != 1 {
 			t.Errorf("%q: %v", response, err)
 		}
@@ -100,14 +100,14 @@ func TestHTTPResumesEventsButNotLogs(t *testing.T) {
 	torn := httpSuccess + "{\"cursor\":\"c7\"}\n{"
 	url, bodies := scriptedMaster(t, torn, httpSuccess+"{}\n", torn)
 	client := httpClientOf(t, time.Minute, url)
-	events, _ := client.Events(context.Background())
+	events, _ := client.MonitoringAPI().Events(context.Background())
 	if !events.Next() || !events.Next() || events.Next() || events.Err() != nil {
 		t.Fatal(events.Err())
 	}
 	if _, again := <-bodies, <-bodies; again != `{"cursor":"c7"}` {
 		t.Fatal(again)
 	}
-	logs, _ := client.Logs(context.Background(), "web")
+	logs, _ := client.TaskAPI().Logs(context.Background(), "web")
 	if !logs.Next() || logs.Next() || !errors.Is(logs.Err(), ErrNoLeader) || MayHaveBeenApplied(logs.Err()) {
 		t.Fatal(logs.Err())
 	}
@@ -116,7 +116,7 @@ func TestHTTPResumesEventsButNotLogs(t *testing.T) {
 func TestHTTPLeavesAFrozenMaster(t *testing.T) {
 	frozen, _ := frozenMaster(t)
 	other, _ := scriptedMaster(t, httpSuccess+"[]")
-	if _, err := httpClientOf(t, 4*time.Second, frozen, other).Jobs(context.Background()); err != nil {
+	if _, err := httpClientOf(t, 4*time.Second, frozen, other).JobAPI().List(context.Background()); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -134,8 +134,8 @@ func TestHTTPCallsEndWithTheirContextOrClient(t *testing.T) {
 				cancel()
 			}
 		}(wanted == ErrClosed)
-		events, _ := client.Events(ctx)
-		if _, err := client.Restart(ctx, "web"); !errors.Is(err, wanted) || !MayHaveBeenApplied(err) {
+		events, _ := client.MonitoringAPI().Events(ctx)
+		if _, err := client.ServiceAPI().Restart(ctx, "web"); !errors.Is(err, wanted) || !MayHaveBeenApplied(err) {
 			t.Fatal(err)
 		}
 		if events.Next() || !errors.Is(events.Err(), wanted) || MayHaveBeenApplied(events.Err()) {

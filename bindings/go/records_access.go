@@ -6,20 +6,6 @@ import (
 	"time"
 )
 
-// No call returns the value of a secret.
-type SecretInfo struct {
-	// "web/db-password"
-	Name string `json:"name"`
-	// The value has this many bytes.
-	Size  int       `json:"size"`
-	SetAt time.Time `json:"set_at"`
-	SetBy string    `json:"set_by"`
-	// The name of the key that encrypts it.
-	Key string `json:"key"`
-	// For `ChangeOptions`.
-	Revision uint64 `json:"revision"`
-}
-
 // The scope of a grant. Default: the whole cluster.
 type GrantOptions struct {
 	// Only this role and its subroles. It may end in "*".
@@ -96,4 +82,18 @@ type AuditOptions struct {
 	OnlyRefused bool   `json:"only_refused"`
 	// Accepts that records after `after` or `since` were evicted.
 	AllowMissing bool `json:"allow_missing"`
+}
+
+// No call returns the value of a secret.
+type SecretInfo struct {
+	// "web/db-password"
+	Name string `json:"name"`
+	// The value has this many bytes.
+	Size  int       `json:"size"`
+	SetAt time.Time `json:"set_at"`
+	SetBy string    `json:"set_by"`
+	// The name of the key that encrypts it.
+	Key string `json:"key"`
+	// For `ChangeOptions`.
+	Revision uint64 `json:"revision"`
 }

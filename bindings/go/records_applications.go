@@ -126,7 +126,7 @@ type ApplicationOptions struct {
 	// Accepts a project of another `origin`. It also takes jobs over from another application, and
 	// shares volumes and secrets with it.
 	Adopt bool `json:"adopt"`
-	// As for `Client::deploy`. Jobs that suit no agent then wait for one.
+	// As for `ServiceApi::deploy`. Jobs that suit no agent then wait for one.
 	Force bool `json:"force"`
 	// Replaces the application's name, and lets any project hold several.
 	Name string `json:"name"`

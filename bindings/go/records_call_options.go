@@ -2,24 +2,6 @@
 
 package cluster
 
-// CreateProjectOption is ProjectOptions or ChangeOptions.
-type CreateProjectOption interface {
-	isCreateProjectOption()
-}
-
-func (ProjectOptions) isCreateProjectOption() {}
-
-func (ChangeOptions) isCreateProjectOption() {}
-
-// RemoveProjectOption is RemoveProjectOptions or ChangeOptions.
-type RemoveProjectOption interface {
-	isRemoveProjectOption()
-}
-
-func (RemoveProjectOptions) isRemoveProjectOption() {}
-
-func (ChangeOptions) isRemoveProjectOption() {}
-
 // RetryJobOption is StageOptions or ChangeOptions.
 type RetryJobOption interface {
 	isRetryJobOption()
@@ -46,42 +28,6 @@ type ThrottleJobOption interface {
 func (StageOptions) isThrottleJobOption() {}
 
 func (ChangeOptions) isThrottleJobOption() {}
-
-// RollbackOption is RollbackOptions or ChangeOptions.
-type RollbackOption interface {
-	isRollbackOption()
-}
-
-func (RollbackOptions) isRollbackOption() {}
-
-func (ChangeOptions) isRollbackOption() {}
-
-// UseVolumeOption is UseVolumeOptions or ChangeOptions.
-type UseVolumeOption interface {
-	isUseVolumeOption()
-}
-
-func (UseVolumeOptions) isUseVolumeOption() {}
-
-func (ChangeOptions) isUseVolumeOption() {}
-
-// GrowVolumeOption is VolumeLookupOptions or ChangeOptions.
-type GrowVolumeOption interface {
-	isGrowVolumeOption()
-}
-
-func (VolumeLookupOptions) isGrowVolumeOption() {}
-
-func (ChangeOptions) isGrowVolumeOption() {}
-
-// MoveVolumeOption is MoveVolumeOptions or ChangeOptions.
-type MoveVolumeOption interface {
-	isMoveVolumeOption()
-}
-
-func (MoveVolumeOptions) isMoveVolumeOption() {}
-
-func (ChangeOptions) isMoveVolumeOption() {}
 
 // GrantOption is GrantOptions or ChangeOptions.
 type GrantOption interface {
@@ -119,14 +65,14 @@ func (TokenOptions) isCreateTokenOption() {}
 
 func (ChangeOptions) isCreateTokenOption() {}
 
-// RotateAuthorityOption is RotateAuthorityOptions or ChangeOptions.
-type RotateAuthorityOption interface {
-	isRotateAuthorityOption()
+// RollbackOption is RollbackOptions or ChangeOptions.
+type RollbackOption interface {
+	isRollbackOption()
 }
 
-func (RotateAuthorityOptions) isRotateAuthorityOption() {}
+func (RollbackOptions) isRollbackOption() {}
 
-func (ChangeOptions) isRotateAuthorityOption() {}
+func (ChangeOptions) isRollbackOption() {}
 
 // SetBackupScheduleOption is BackupScheduleOptions or ChangeOptions.
 type SetBackupScheduleOption interface {
@@ -136,3 +82,57 @@ type SetBackupScheduleOption interface {
 func (BackupScheduleOptions) isSetBackupScheduleOption() {}
 
 func (ChangeOptions) isSetBackupScheduleOption() {}
+
+// UseVolumeOption is UseVolumeOptions or ChangeOptions.
+type UseVolumeOption interface {
+	isUseVolumeOption()
+}
+
+func (UseVolumeOptions) isUseVolumeOption() {}
+
+func (ChangeOptions) isUseVolumeOption() {}
+
+// GrowVolumeOption is VolumeLookupOptions or ChangeOptions.
+type GrowVolumeOption interface {
+	isGrowVolumeOption()
+}
+
+func (VolumeLookupOptions) isGrowVolumeOption() {}
+
+func (ChangeOptions) isGrowVolumeOption() {}
+
+// MoveVolumeOption is MoveVolumeOptions or ChangeOptions.
+type MoveVolumeOption interface {
+	isMoveVolumeOption()
+}
+
+func (MoveVolumeOptions) isMoveVolumeOption() {}
+
+func (ChangeOptions) isMoveVolumeOption() {}
+
+// RotateAuthorityOption is RotateAuthorityOptions or ChangeOptions.
+type RotateAuthorityOption interface {
+	isRotateAuthorityOption()
+}
+
+func (RotateAuthorityOptions) isRotateAuthorityOption() {}
+
+func (ChangeOptions) isRotateAuthorityOption() {}
+
+// CreateProjectOption is ProjectOptions or ChangeOptions.
+type CreateProjectOption interface {
+	isCreateProjectOption()
+}
+
+func (ProjectOptions) isCreateProjectOption() {}
+
+func (ChangeOptions) isCreateProjectOption() {}
+
+// RemoveProjectOption is RemoveProjectOptions or ChangeOptions.
+type RemoveProjectOption interface {
+	isRemoveProjectOption()
+}
+
+func (RemoveProjectOptions) isRemoveProjectOption() {}
+
+func (ChangeOptions) isRemoveProjectOption() {}

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// A job that a change has started or stopped. `Client::wait` takes it.
+// A job that a change has started or stopped. `JobApi::wait` takes it.
 type JobHandle struct {
 	ID string `json:"id"`
 }
@@ -178,7 +178,7 @@ type RerunOptions struct {
 	Resources Resources `json:"resources"`
 }
 
-// A skipped job that `Client::retry_followers` has dealt with.
+// A skipped job that `JobApi::retry_followers` has dealt with.
 type FollowerRetry struct {
 	// The id.
 	Job string `json:"job"`

@@ -6,6 +6,17 @@ import (
 	"time"
 )
 
+type DrainAgentsOptions struct {
+	// Drains each agent as `drain_agent` does, for machines that will return with their data.
+	KeepVolumes bool `json:"keep_volumes"`
+	// Leaves all volumes behind except those of ordered instances.
+	Force bool `json:"force"`
+	// As in `ChangeOptions`.
+	IdempotencyKey string `json:"idempotency_key"`
+	// Tasks of batches may run for this long.
+	Deadline time.Duration `json:"deadline"`
+}
+
 type PoolMachineType struct {
 	Name string `json:"name"`
 	// "cpus:4;mem:16GiB". The first machine that joins corrects this.
@@ -100,15 +111,4 @@ type PoolInfo struct {
 	// The leader has acted on the spec, and no machine comes or goes.
 	IsSettled bool   `json:"is_settled"`
 	Revision  uint64 `json:"revision"`
-}
-
-type DrainAgentsOptions struct {
-	// Drains each agent as `drain_agent` does, for machines that will return with their data.
-	KeepVolumes bool `json:"keep_volumes"`
-	// Leaves all volumes behind except those of ordered instances.
-	Force bool `json:"force"`
-	// As in `ChangeOptions`.
-	IdempotencyKey string `json:"idempotency_key"`
-	// Tasks of batches may run for this long.
-	Deadline time.Duration `json:"deadline"`
 }

@@ -6,6 +6,22 @@ import (
 	"time"
 )
 
+// Says how to restore an instance whose service has others, which may be ahead of its backup.
+type ReplicaRestore string
+
+const (
+	// The restore is refused with the reason `replicas_ahead`.
+	ReplicaRestoreAsk ReplicaRestore = "ask"
+	// Only this instance goes back to its backup, as is right for a shard.
+	ReplicaRestoreAlone ReplicaRestore = "alone"
+	// All instances go back, and none to a later time than the first.
+	ReplicaRestoreAll ReplicaRestore = "all"
+	// It starts empty, and the application fetches the data from the others.
+	ReplicaRestoreRebuild ReplicaRestore = "rebuild"
+	// It gets a snapshot of another instance's volumes.
+	ReplicaRestoreCopy ReplicaRestore = "copy"
+)
+
 type RestoreStep string
 
 const (
@@ -63,22 +79,6 @@ type VolumeRestoreInfo struct {
 	// Restates `problem` for programs.
 	Detail *TypedReason `json:"detail"`
 }
-
-// Says how to restore an instance whose service has others, which may be ahead of its backup.
-type ReplicaRestore string
-
-const (
-	// The restore is refused with the reason `replicas_ahead`.
-	ReplicaRestoreAsk ReplicaRestore = "ask"
-	// Only this instance goes back to its backup, as is right for a shard.
-	ReplicaRestoreAlone ReplicaRestore = "alone"
-	// All instances go back, and none to a later time than the first.
-	ReplicaRestoreAll ReplicaRestore = "all"
-	// It starts empty, and the application fetches the data from the others.
-	ReplicaRestoreRebuild ReplicaRestore = "rebuild"
-	// It gets a snapshot of another instance's volumes.
-	ReplicaRestoreCopy ReplicaRestore = "copy"
-)
 
 type VolumeRestoreList struct {
 	Restores []VolumeRestoreInfo `json:"restores"`

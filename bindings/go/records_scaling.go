@@ -6,26 +6,6 @@ import (
 	"time"
 )
 
-type ScalingRuleInfo struct {
-	Name   string        `json:"name"`
-	Metric ScalingMetric `json:"metric"`
-	Target float64       `json:"target"`
-	// The latest value of the metric. None: there is none yet, or the caller may not read metrics.
-	Value *float64 `json:"value"`
-	// The number that this rule asks for.
-	Instances *int `json:"instances"`
-}
-
-type ScalingInfo struct {
-	Service      string            `json:"service"`
-	Instances    int               `json:"instances"`
-	InstancesMin int               `json:"instances_min"`
-	InstancesMax int               `json:"instances_max"`
-	Rules        []ScalingRuleInfo `json:"rules"`
-	// The latest ones, oldest first.
-	Decisions []ScalingDecision `json:"decisions"`
-}
-
 // Equal tasks of jobs that no agent has room for at present.
 type WaitingTasks struct {
 	Count int `json:"count"`
@@ -49,4 +29,24 @@ type Demand struct {
 	Waiting []WaitingTasks `json:"waiting"`
 	// Only connected ones.
 	Agents []AgentUse `json:"agents"`
+}
+
+type ScalingRuleInfo struct {
+	Name   string        `json:"name"`
+	Metric ScalingMetric `json:"metric"`
+	Target float64       `json:"target"`
+	// The latest value of the metric. None: there is none yet, or the caller may not read metrics.
+	Value *float64 `json:"value"`
+	// The number that this rule asks for.
+	Instances *int `json:"instances"`
+}
+
+type ScalingInfo struct {
+	Service      string            `json:"service"`
+	Instances    int               `json:"instances"`
+	InstancesMin int               `json:"instances_min"`
+	InstancesMax int               `json:"instances_max"`
+	Rules        []ScalingRuleInfo `json:"rules"`
+	// The latest ones, oldest first.
+	Decisions []ScalingDecision `json:"decisions"`
 }

@@ -15,7 +15,7 @@ const (
 	DeploymentGoalRemoval DeploymentGoal = "removal"
 )
 
-// Identifies a change of a service. `Client::wait` takes it, also in another process.
+// Identifies a change of a service. `ServiceApi::wait` takes it, also in another process.
 type Deployment struct {
 	Service string `json:"service"`
 	// Empty: "instances".

@@ -6,18 +6,6 @@ import (
 	"time"
 )
 
-// How important a task of a job is. A more important one may take the place of others
-// (docs/operations/quotas-and-priorities.md).
-type TaskClass string
-
-const (
-	// `production` for services and `batch` for batches; never takes others' places.
-	TaskClassStandard   TaskClass = "standard"
-	TaskClassBestEffort TaskClass = "best-effort"
-	TaskClassBatch      TaskClass = "batch"
-	TaskClassProduction TaskClass = "production"
-)
-
 type LinuxNamespace string
 
 const (
@@ -404,6 +392,18 @@ type PlacementRule struct {
 	// weight together are used first.
 	Weight int `json:"weight"`
 }
+
+// How important a task of a job is. A more important one may take the place of others
+// (docs/operations/quotas-and-priorities.md).
+type TaskClass string
+
+const (
+	// `production` for services and `batch` for batches; never takes others' places.
+	TaskClassStandard   TaskClass = "standard"
+	TaskClassBestEffort TaskClass = "best-effort"
+	TaskClassBatch      TaskClass = "batch"
+	TaskClassProduction TaskClass = "production"
+)
 
 // Files that a task of an earlier stage has left. The job scheduler sets these.
 type StageFiles struct {

@@ -83,17 +83,17 @@ type TaskDescription struct {
 	Launch  []LaunchPhase    `json:"launch"`
 }
 
-type AgentUsage struct {
-	Agent    string      `json:"agent"`
-	Hostname string      `json:"hostname"`
-	Tasks    []TaskUsage `json:"tasks"`
-}
-
 // An agent that is missing from a result, because it is not connected or has not responded.
 type SkippedAgent struct {
 	Agent    string `json:"agent"`
 	Hostname string `json:"hostname"`
 	Problem  string `json:"problem"`
+}
+
+type AgentUsage struct {
+	Agent    string      `json:"agent"`
+	Hostname string      `json:"hostname"`
+	Tasks    []TaskUsage `json:"tasks"`
 }
 
 type UsageReport struct {

@@ -6,6 +6,37 @@ import (
 	"time"
 )
 
+type RecoverVolumeOptions struct {
+	// Considers only volumes of this agent, which may be lost.
+	Agent string `json:"agent"`
+	// Considers only the volume with this `VolumeProtection::id`.
+	ID string `json:"id"`
+	// Skips backups that were taken after this time.
+	At time.Time `json:"at"`
+	// The agent that gets lost volumes. Default: the best that has room.
+	To string `json:"to"`
+	// Lost volumes of the same tasks start empty if they have no backup.
+	AllowEmpty bool `json:"allow_empty"`
+	// Also replaces volumes that are not lost, and ends their tasks.
+	Force bool `json:"force"`
+	// As in `ChangeOptions`.
+	IdempotencyKey string `json:"idempotency_key"`
+	// Only checks, and yields what would be done.
+	DryRun bool `json:"dry_run"`
+	// Restores one volume as a new one with this name. The volume itself and its tasks are untouched.
+	NewName string `json:"new_name"`
+	// Fails rather than restore a backup from before this time.
+	NotBefore time.Time `json:"not_before"`
+	// Skips backups that are damaged, or whose holder is away.
+	AllowOlder bool `json:"allow_older"`
+	// These volumes of the same tasks start empty if no backup can be used now.
+	AllowEmptyFor []string `json:"allow_empty_for"`
+	// Applies to services with several instances. Empty: "ask".
+	Replicas ReplicaRestore `json:"replicas"`
+	// For `copy`. Default: the first connected instance.
+	CopyFrom *int `json:"copy_from"`
+}
+
 // The disk space that scheduled backups take on one agent.
 type VolumeBackupSpace struct {
 	Agent    string `json:"agent"`
@@ -100,37 +131,6 @@ type VolumeProtectionList struct {
 	Agents []VolumeBackupSpace `json:"agents"`
 	// The leader's time.
 	At time.Time `json:"at"`
-}
-
-type RecoverVolumeOptions struct {
-	// Considers only volumes of this agent, which may be lost.
-	Agent string `json:"agent"`
-	// Considers only the volume with this `VolumeProtection::id`.
-	ID string `json:"id"`
-	// Skips backups that were taken after this time.
-	At time.Time `json:"at"`
-	// The agent that gets lost volumes. Default: the best that has room.
-	To string `json:"to"`
-	// Lost volumes of the same tasks start empty if they have no backup.
-	AllowEmpty bool `json:"allow_empty"`
-	// Also replaces volumes that are not lost, and ends their tasks.
-	Force bool `json:"force"`
-	// As in `ChangeOptions`.
-	IdempotencyKey string `json:"idempotency_key"`
-	// Only checks, and yields what would be done.
-	DryRun bool `json:"dry_run"`
-	// Restores one volume as a new one with this name. The volume itself and its tasks are untouched.
-	NewName string `json:"new_name"`
-	// Fails rather than restore a backup from before this time.
-	NotBefore time.Time `json:"not_before"`
-	// Skips backups that are damaged, or whose holder is away.
-	AllowOlder bool `json:"allow_older"`
-	// These volumes of the same tasks start empty if no backup can be used now.
-	AllowEmptyFor []string `json:"allow_empty_for"`
-	// Applies to services with several instances. Empty: "ask".
-	Replicas ReplicaRestore `json:"replicas"`
-	// For `copy`. Default: the first connected instance.
-	CopyFrom *int `json:"copy_from"`
 }
 
 type CancelRestoreOptions struct {

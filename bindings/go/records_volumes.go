@@ -17,7 +17,7 @@ const (
 	VolumeStateNeeded VolumeState = "needed"
 	// Its instance uses another copy, or it is stale.
 	VolumeStateLeftOver VolumeState = "left_over"
-	// It is not known which copy is the newest; see `Client::use_volume`.
+	// It is not known which copy is the newest; see `VolumeApi::use`.
 	VolumeStateConflict VolumeState = "conflict"
 	// Its agent has not responded, so only its name, agent and instance are known.
 	VolumeStateNoAnswer VolumeState = "no_answer"

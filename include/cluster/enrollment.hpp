@@ -27,9 +27,9 @@ struct Enrollment {
   // Creates a CA, a secrets key and a cluster of one master that enforces permissions. In a
   // directory that was restored from a backup, it continues with the backup's CA.
   bool create = false;
-  std::string token{};  // Joins with this token from `Client::create_join_token`.
+  std::string token{};  // Joins with this token from `AuthorityApi::create_join_token`.
   // Takes over the identity in this folder (cert.pem, key.pem, ca.pem). It is renewed once the
-  // cluster has its CA: see `Client::import_authority`.
+  // cluster has its CA: see `AuthorityApi::import_existing`.
   std::string adopt{};
 
   // Masters only: where the others reach this one. A node's default is its `listen`. If the host is

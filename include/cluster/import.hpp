@@ -110,7 +110,7 @@ struct ImportedApplication {
   std::vector<ImportError> errors{};
 };
 
-// Converts the files for `Client::deploy_application`. It also takes job files that end in ".toml".
+// Converts the files for `ApplicationApi::deploy`. It also takes job files that end in ".toml".
 ImportedApplication import_application(const ImportRequest&);
 
 // Makes a request with these files and folders of this machine, and with this program's

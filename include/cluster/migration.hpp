@@ -12,7 +12,7 @@
 
 namespace cluster {
 
-// These are `Client::migrate` and `Client::abort_migration` for a target without a saved context.
+// These are `MigrationApi::run` and `MigrationApi::abort` for a target without a saved context.
 Stream<MigrationEvent> migrate_project(const Client& source, const Client& target,
                                        const std::string& project, MigrationOptions options = {});
 Stream<MigrationEvent> abort_project_migration(const Client& source, const Client& target,

@@ -5,8 +5,8 @@
 //     const wire::RemoveSecretRequest request{name};
 //     co_return co_await call.change<void>(request, options);
 //   }
-//   Op<void> Client::remove_secret(std::string name, ChangeOptions options) const {
-//     return calls::start(*this, calls::remove_secret_call, std::move(name), std::move(options));
+//   Op<void> Client::SecretApi::remove(std::string name, ChangeOptions options) const {
+//     return calls::start(client_, calls::remove_secret_call, std::move(name), std::move(options));
 //   }
 //
 // Once the call is cancelled, timed out or closed, all operations here fail with `ended()`, so a
@@ -140,7 +140,7 @@ class Call {
   Op<wire::AdminBody> send_once(admin::Envelope) const;
   static Op<wire::AdminBody> send_with_token_file(Call, admin::Envelope);
   static Op<wire::AdminBody> send_when_supported(Call, admin::Envelope);
-  // Fails with `unsupported` if a master is older than release 1.1.0. No other place asks that.
+  // Fails with `unsupported` if a master is older than release 1.1.0.
   static Op<void> check_release(Call, Duration timeout);
   // Asks for the format of the state, unless it is known to have reached `wanted`.
   static Op<std::uint32_t> read_format(Call, std::uint32_t wanted);

@@ -9,13 +9,13 @@ TEST_CASE("the core alone runs a job, and shows its output and the status", "[fe
   CHECK(run_job(client, "shell = 'echo hello; echo -n 42 > $CLUSTER_RESULT'") == "42");
 
   std::string output;
-  auto logs = client.logs("job");
+  auto logs = client.task_api().logs("job");
   while (const auto event = value_of(logs.next())) output += event->data.view();
   CHECK(output == "hello\n");
-  CHECK(client.status().get().has_value());
-  CHECK(client.why("job").get().has_value());
-  CHECK(error_of(client.job_spec("nothing")).code == Errc::not_found);
-  CHECK(value_of(client.masters()).at(0).missing_features.size() == 10);
+  CHECK(client.monitoring_api().status().get().has_value());
+  CHECK(client.job_api().why("job").get().has_value());
+  CHECK(error_of(client.job_api().spec("nothing")).code == Errc::not_found);
+  CHECK(value_of(client.master_api().list()).at(0).missing_features.size() == 10);
 }
 
 TEST_CASE("a job that is submitted while its cluster forms keeps its result", "[features]") {

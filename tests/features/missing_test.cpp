@@ -13,7 +13,7 @@ void check_names(const std::string& feature, const Error& error) {
 }
 
 bool doctor_names(const Client& client, const std::string& library) {
-  for (const Finding& finding : value_of(client.diagnose())) {
+  for (const Finding& finding : value_of(client.monitoring_api().diagnose())) {
     for (const std::string& step : finding.todo) {
       if (step.find(library) != std::string::npos) return true;
     }
@@ -27,23 +27,23 @@ TEST_CASE("a request for a missing feature fails and names its library", "[featu
   LeanNode lean;
   const Client client = lean.open({});
   const auto submit = [&](const std::string& setting) {
-    return error_of(client.submit(spec_of("name = 'job'\nshell = 'true'\n" + setting)));
+    return error_of(client.job_api().submit(spec_of("name = 'job'\nshell = 'true'\n" + setting)));
   };
 
-  check_names("services", error_of(client.services()));
-  check_names("services", error_of(client.deploy(spec_of(web_service))));
-  check_names("schedules", error_of(client.schedules()));
-  check_names("schedules", error_of(client.set_schedule(spec_of(nightly_report))));
+  check_names("services", error_of(client.service_api().list()));
+  check_names("services", error_of(client.service_api().deploy(spec_of(web_service))));
+  check_names("schedules", error_of(client.schedule_api().list()));
+  check_names("schedules", error_of(client.schedule_api().set(spec_of(nightly_report))));
   check_names("images", submit("image = 'oci:/nowhere'"));
-  check_names("backups", error_of(client.set_backup_schedule(lean.folder + "/backups")));
+  check_names("backups", error_of(client.backup_api().set_schedule(lean.folder + "/backups")));
   check_names("volumes", submit("volumes = ['data:data']"));
-  check_names("volumes", error_of(client.volume_protection()));
+  check_names("volumes", error_of(client.volume_api().protection()));
   check_names("network", submit("network = { mode = 'cluster' }"));
-  check_names("ca", error_of(client.create_join_token()));
-  check_names("pools", error_of(client.pools()));
-  check_names("teams", error_of(client.create_project("shop")));
-  check_names("migration", error_of(client.migrations()));
-  CHECK(value_of(client.jobs()).empty());
+  check_names("ca", error_of(client.authority_api().create_join_token()));
+  check_names("pools", error_of(client.pool_api().list()));
+  check_names("teams", error_of(client.project_api().create("shop")));
+  check_names("migration", error_of(client.migration_api().list()));
+  CHECK(value_of(client.job_api().list()).empty());
   CHECK_FALSE(doctor_names(client, "cluster::node_"));
 }
 
@@ -81,23 +81,24 @@ TEST_CASE(
   const std::string mount = "volumes = ['data:data']\n";
   Client client = lean.open(NodeFeature::all());
   deploy_web(client);
-  value_of(client.set_schedule(spec_of(nightly_report)));
+  value_of(client.schedule_api().set(spec_of(nightly_report)));
   run_job(client, mount + "shell = 'echo -n kept | tee data/file > $CLUSTER_RESULT'");
 
   client = lean.open({});
   CHECK(run_job(client, "shell = 'echo -n core > $CLUSTER_RESULT'") == "core");
-  CHECK(value_of(client.masters()).at(0).needed_features ==
+  CHECK(value_of(client.master_api().list()).at(0).needed_features ==
         std::vector<std::string>{"services", "schedules"});
-  CHECK(value_of(client.instances()).size() == 1);  // Agents get their rules and routes like this.
-  check_names("services", error_of(client.job_spec("web.1")));
-  check_names("services", error_of(client.stop_job("web.1")));
-  check_names("schedules", error_of(client.job_spec("report")));
+  CHECK(value_of(client.service_api().list_instances()).size() ==
+        1);  // Agents get their rules and routes like this.
+  check_names("services", error_of(client.job_api().spec("web.1")));
+  check_names("services", error_of(client.job_api().stop("web.1")));
+  check_names("schedules", error_of(client.job_api().spec("report")));
   CHECK(doctor_names(client, "cluster::node_services, cluster::node_schedules"));
 
   client = lean.open(NodeFeature::all());
   CHECK(run_job(client, mount + "shell = 'cat data/file > $CLUSTER_RESULT'") == "kept");
-  CHECK(result_of(client, client.run_schedule("report")) == "sent");
-  CHECK(value_of(client.job("web.1")).counts.launches == 1);
+  CHECK(result_of(client, client.schedule_api().run("report")) == "sent");
+  CHECK(value_of(client.job_api().get("web.1")).counts.launches == 1);
   CHECK_FALSE(doctor_names(client, "cluster::node_"));
 }
 
@@ -108,14 +109,14 @@ TEST_CASE("the core completes a drain, unless unmanaged services may have volume
   if (has_service) deploy_web(lean.open({NodeFeature::services()}), "instances = 0");
   const Client client = lean.open({});
   run_job(client, "shell = 'echo -n registered > $CLUSTER_RESULT'");
-  const std::string agent = value_of(client.agents()).at(0).id.value();
+  const std::string agent = value_of(client.agent_api().list()).at(0).id.value();
 
   if (has_service) {
-    check_names("services", error_of(client.drain_agent(agent)));
-    check_names("services", error_of(client.drain_status(agent)));
+    check_names("services", error_of(client.agent_api().drain(agent)));
+    check_names("services", error_of(client.agent_api().drain_status(agent)));
   } else {
-    value_of(client.drain_agent(agent));
-    CHECK(value_of(client.wait_until_drained(agent)).is_complete);
+    value_of(client.agent_api().drain(agent));
+    CHECK(value_of(client.agent_api().wait_until_drained(agent)).is_complete);
   }
 }
 
@@ -137,7 +138,8 @@ TEST_CASE("a volume's move from or to an agent without volumes is refused before
   LeanNode target;
   const std::string to = join(target, !is_source_lean);
 
-  const Error error = error_of(client.wait(value_of(client.move_volume("web.0.data", {.to = to}))));
+  const Error error = error_of(
+      client.volume_api().wait(value_of(client.volume_api().move("web.0.data", {.to = to}))));
 
   INFO(error.context);
   CHECK(error.context.find(is_source_lean ? "cannot send" : "does not suit") != std::string::npos);
@@ -148,16 +150,16 @@ TEST_CASE("a task names the library that the only agent in service lacks", "[fea
   LeanNode master;
   const Client client = master.open({NodeFeature::images()});
   run_job(client, "shell = 'echo -n registered > $CLUSTER_RESULT'");
-  value_of(client.deactivate_agent(value_of(client.agents()).at(0).id.value()));
+  value_of(client.agent_api().deactivate(value_of(client.agent_api().list()).at(0).id.value()));
   LeanNode agent;
   agent.options.is_member = false;
   agent.options.agent.value().masters = {master.options.listen};
   agent.open({});
 
-  const auto job =
-      value_of(client.submit(spec_of("name = 'boxed'\nshell = 'true'\nimage = 'oci:/nowhere'")));
+  const auto job = value_of(
+      client.job_api().submit(spec_of("name = 'boxed'\nshell = 'true'\nimage = 'oci:/nowhere'")));
 
-  const std::string why = value_of(client.tasks({.job = job.id})).at(0).why;
+  const std::string why = value_of(client.task_api().list({.job = job.id})).at(0).why;
   INFO(why);
   CHECK(why.find("cluster::node_images") != std::string::npos);
 }

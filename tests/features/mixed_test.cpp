@@ -62,11 +62,13 @@ class MixedCluster {
   void create(const std::string& name) {
     const std::string job = "name = '" + name + "'\nshell = 'true'\n";
     switch (sim.below(3)) {
-      case 0: return record("services", name, client.deploy(spec_of(job + "kind = 'service'")));
+      case 0:
+        return record("services", name,
+                      client.service_api().deploy(spec_of(job + "kind = 'service'")));
       case 1:
         return record("schedules", name,
-                      client.set_schedule(spec_of(job + "schedule = '* * * * *'")));
-      default: return record("teams", name, client.create_project(name));
+                      client.schedule_api().set(spec_of(job + "schedule = '* * * * *'")));
+      default: return record("teams", name, client.project_api().create(name));
     }
   }
 
@@ -142,11 +144,11 @@ TEST_CASE("members whose features change under faults lose no object, and name u
   REQUIRE(sim.run_until([&] { return sim.node(complete).now() > latest; }, 2h));
   const Client& client = members.client;
   for (const std::string& name : members.created["teams"])
-    CHECK(members.answer(client.project(name)).name == name);
+    CHECK(members.answer(client.project_api().get(name)).name == name);
   for (const std::string& name : members.created["schedules"])
-    CHECK_FALSE(members.answer(client.schedule(name)).runs.empty());
+    CHECK_FALSE(members.answer(client.schedule_api().get(name)).runs.empty());
   for (const std::string& name : members.created["services"])
-    CHECK(members.answer(client.service(name)).instances == 1);
+    CHECK(members.answer(client.service_api().get(name)).instances == 1);
   // A member whose state differs from that of the others would have stopped.
   for (std::size_t i = 0; i < 3; ++i) CHECK(members.node(i).status().state == NodeState::serving);
   INFO(sim.report());
@@ -160,7 +162,7 @@ TEST_CASE("a request during an election waits for the member that has its featur
   MixedCluster members(seed, testing::Faults::none());
   for (std::size_t i = 0; i < 3; ++i) members.restart_as(i, i == 2 ? Build::services : Build::core);
 
-  CHECK(members.answer(members.client.services()).empty());
+  CHECK(members.answer(members.client.service_api().list()).empty());
   CHECK(members.settle() == 2);
 }
 
@@ -169,7 +171,7 @@ TEST_CASE("among members with different features, the one whose feature is in us
   MixedCluster members(1, testing::Faults::none());
   for (std::size_t i = 0; i < 3; ++i) members.restart_as(i, Build::schedules);
   members.settle();
-  members.answer(members.client.set_schedule(spec_of(nightly_report)));
+  members.answer(members.client.schedule_api().set(spec_of(nightly_report)));
   for (std::size_t i = 0; i < 3; ++i) members.restart_as(i, Build::services);
   const std::size_t follower = (members.settle() + 1) % 3;
 

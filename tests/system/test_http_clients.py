@@ -4,6 +4,7 @@ import importlib
 import inspect
 import json
 import os
+import re
 import runpy
 import shutil
 import subprocess
@@ -82,24 +83,27 @@ class HttpClientsTest(unittest.TestCase):
         spec = client.parse_job(SERVICE)
         spec.stages[0].settings.uploads = [self.pure.api.Upload(source="data")]
         with self.assertRaisesRegex(self.pure.InvalidArgument, "needs a digest"):
-            client.deploy(spec)
+            client.service_api.deploy(spec)
         spec.stages[0].settings.uploads[0].digest = client.store_upload(BINARY, job="web")
-        client.wait(client.deploy(spec), timeout=PATIENCE)
-        self.assertEqual([one.name for one in client.services()], ["shop~web"])
-        with client.logs("web", follow=True, timeout=PATIENCE) as logs:
+        client.service_api.wait(client.service_api.deploy(spec), timeout=PATIENCE)
+        self.assertEqual([one.name for one in client.service_api.list()], ["shop~web"])
+        with client.task_api.logs("web", follow=True, timeout=PATIENCE) as logs:
             output = b""
             while len(output) < len(BINARY):
                 output += next(logs).data
         self.assertEqual(output, BINARY)
-        self.assertEqual(client.exec("web", ["cat"], input=BINARY).output, BINARY)
+        self.assertEqual(client.exec_api.run("web", ["cat"], input=BINARY).output, BINARY)
         with self.assertRaisesRegex(self.pure.InvalidArgument, "a b.toml:1:"):
             client.parse_job("shel = 'true'", file_name="a b.toml")
-        client.remove_service("web")
+        client.service_api.remove("web")
 
     def test_every_query_without_arguments_works(self):
         client = self.connect(self.admin)
+        methods = {name: getattr(getattr(client, section.split()[0]), method)
+                   for section in (BINDINGS.parent / "docs/reference/client-calls.md").read_text().split("\n## ")[1:]
+                   for method, name in re.findall(r"\| `(\w+)` \| `(\w+)`", section)}
         for name, kind in importlib.import_module("pylibcluster_client._tables").METHOD_KINDS.items():
-            method = getattr(client, name)
+            method = methods[name]
             needs_arguments = any(one.default is one.empty for one in inspect.signature(method).parameters.values())
             if kind in ("read", "watch") and not needs_arguments and name != "backup_schedule":
                 with self.subTest(name):
@@ -110,35 +114,36 @@ class HttpClientsTest(unittest.TestCase):
         admin, url = self.connect(self.admin), "https://127.0.0.1:5050"
         token = self.alice("tokens", "make").stdout.strip()
         anonymous = self.connect(self.admin, url, authorities=self.admin.authority)
-        self.assertEqual(anonymous.with_token(token).who_am_i(), admin.with_token(token).who_am_i())
+        self.assertEqual(anonymous.with_token(token).access_api.who_am_i(), admin.with_token(token).access_api.who_am_i())
         for client in self.connect(self.alice), admin.with_token(token), admin.with_token(""), anonymous.with_token(""):
-            self.assertRaises(self.pure.PermissionDenied, client.set_weight, "team-a", 5)
-        self.assertEqual(anonymous.who_am_i().principal, "local")  # This account runs the masters.
+            self.assertRaises(self.pure.PermissionDenied, client.role_api.set_weight, "team-a", 5)
+        self.assertEqual(anonymous.access_api.who_am_i().principal, "local")  # This account runs the masters.
         self.assertRaisesRegex(self.pure.PermissionDenied, "certificate", self.connect(self.admin, url).jobs)
-        self.assertRaisesRegex(self.pure.Unsupported, "uses files", admin.back_up_masters, str(self.base / "backup"))
+        self.assertRaisesRegex(self.pure.Unsupported, "uses files", admin.backup_api.create, str(self.base / "backup"))
         self.assertRaisesRegex(self.pure.NotFound, "no context 'other'", self.connect, self.admin, context="other")
         with self.assertRaises(self.pure.NotFound) as caught:
-            admin.service("absent")
+            admin.service_api.get("absent")
         self.assertEqual((caught.exception.reason, caught.exception.reason_values["name"]), ("no_such_object", "absent"))
 
     def test_changes_apply_once_and_watches_continue_when_the_leader_is_killed(self):
         admin, client = self.connect(self.admin), self.connect(self.alice)
         # The other tests need the first master.
-        [leader] = [one for one in admin.members().members if one.endpoint.endswith(":7011")]
-        admin.transfer_leadership(leader.id)
+        [leader] = [one for one in admin.master_api.members().members if one.endpoint.endswith(":7011")]
+        admin.master_api.transfer_leadership(leader.id)
         spec = client.parse_job("name = 'py'\nshell = 'true'\ncpus = 1000")
-        jobs = [client.submit(spec)]
-        states, events = client.watch_job(jobs[0].id, timeout=PATIENCE), admin.events(cursor="now", timeout=PATIENCE)
+        jobs = [client.job_api.submit(spec)]
+        states = client.job_api.watch(jobs[0].id, timeout=PATIENCE)
+        events = admin.monitoring_api.events(cursor="now", timeout=PATIENCE)
         next(states), next(events)
         go = self.start_go() if GO else print("skipped: the Go client: no Go is installed")
         killed = threading.Event()
 
         def submit():
             while not killed.is_set():
-                jobs.append(client.submit(spec))
+                jobs.append(client.job_api.submit(spec))
 
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            waiting, submitting = pool.submit(client.wait, jobs[0], timeout=2 * PATIENCE), pool.submit(submit)
+            waiting, submitting = pool.submit(client.job_api.wait, jobs[0], timeout=2 * PATIENCE), pool.submit(submit)
             try:
                 until(lambda: len(jobs) > 3 or submitting.done(), 30, "jobs are submitted")
                 self.nodes[leader.endpoint].kill()
@@ -147,17 +152,17 @@ class HttpClientsTest(unittest.TestCase):
             if go:
                 go.stdin.close()
             submitting.result()
-            client.stop_job(jobs[0].id)
+            client.job_api.stop(jobs[0].id)
             self.assertEqual(waiting.result().state, "stopped")
 
         self.assertEqual(list(states)[-1].state, "stopped")
-        self.assertCountEqual([one.id for one in client.find_jobs("py")], [one.id for one in jobs])
-        last = client.submit(spec)
+        self.assertCountEqual([one.id for one in client.job_api.find("py")], [one.id for one in jobs])
+        last = client.job_api.submit(spec)
         self.assertTrue(any(last.id in str(batch.rows) for batch in events))
         if go:
             submitted = go.stdout.read().split()
             self.assertEqual(go.wait(), 0)
-            self.assertCountEqual([one.id for one in client.find_jobs("go")], submitted)
+            self.assertCountEqual([one.id for one in client.job_api.find("go")], submitted)
 
 
 if __name__ == "__main__":

@@ -8,9 +8,23 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-GROUPS = "tools/bindings.d/groups.txt"
+NAMES = "tools/bindings.d/call_names.txt"
 COMPILER = shutil.which("clang++-19") or shutil.which("c++")
-METHOD = "  // Paints a wall.\n  Op<void> paint(std::string from, PaintOptions options = defaults_of<PaintOptions>()) const;\n"
+GROUP = """
+struct PaintOptions {
+  %s
+};
+
+// Walls.
+class Client::WallApi {
+ public:
+  // Paints a wall, unlike `job_api().stop`.
+  Op<void> %s(std::string from, PaintOptions options = defaults_of<PaintOptions>()) const;
+
+ private:
+  Client client_;
+};
+"""
 
 
 def generate(root, *arguments):
@@ -26,24 +40,27 @@ class Bindings(unittest.TestCase):
         self.assertEqual(0, done.returncode, done.stderr)
         return folder / "client/json/generated"
 
-    def tree_with(self, members, group="wall: Walls.\n  color=paint\n"):
-        """Returns a copy of the headers, with one more method whose options have these members."""
+    def tree_with(self, members, names="wall_api:\n  color=paint\n", method="color"):
+        """Returns a copy of the headers, with one more group. The options of its method have these members."""
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copytree(ROOT / "include", root / "include")
         shutil.copy(ROOT / "CMakeLists.txt", root)
-        (root / GROUPS).parent.mkdir(parents=True)
-        (root / GROUPS).write_text((ROOT / GROUPS).read_text() + group)
+        (root / NAMES).parent.mkdir(parents=True)
+        (root / NAMES).write_text((ROOT / NAMES).read_text() + names)
+        header = root / "include/cluster/client/groups.hpp"
+        header.write_text(header.read_text().replace(" private:", "  WallApi wall_api() const;\n\n private:"))
         header = root / "include/cluster/client.hpp"
-        header.write_text(header.read_text().replace(" private:", "  // Walls.\n\n" + METHOD + " private:").replace(
-            "class Client :", f"struct PaintOptions {{\n  {members}\n}};\n\nclass Client :"))
+        header.write_text(header.read_text() + GROUP % (members, method))
         return root
 
     def test_no_file_is_stale_and_the_table_has_every_method(self):
         done = generate(ROOT, "--check")
         self.assertEqual(0, done.returncode, done.stderr)
-        declared = re.findall(r"^  (?:Op|Stream)<.*?>\s(\w+)\(", (ROOT / "include/cluster/client.hpp").read_text(), re.M)
+        declared = [(header.stem, name) for header in ROOT.glob("include/cluster/client/groups/*.hpp")
+                    for name in re.findall(r"^  (?:Op|Stream)<.*?>\s(\w+)\(", header.read_text(), re.M)]
         table = (self.call_table(ROOT) / "all.inc").read_text()
-        self.assertCountEqual(declared, re.findall(r"\(client\.(\w+)\(", table))
+        self.assertIn(("job_api", "stop"), declared)
+        self.assertCountEqual(declared, re.findall(r"\(client\.(\w+)\(\)\.(\w+)\(", table))
 
     def test_the_call_table_follows_the_headers_and_leaves_equal_files_alone(self):
         root = self.tree_with("bool is_wet = false;")
@@ -63,21 +80,21 @@ class Bindings(unittest.TestCase):
     def test_a_new_method_reaches_each_language_with_defaults_and_comments(self):
         root = self.tree_with("Duration drying = std::chrono::minutes(2);  // For each coat; see {x}.")
         self.assertEqual(0, generate(root).returncode)
-        self.assertEqual(0, generate(root, "--python", root / "bindings/python", "--headers", root / "include").returncode)
-        for name, wanted in (("python/pylibcluster/_calls/walls.py", r"from_: str,.*drying: Seconds = 120,.*each coat"),
-                             ("python/pylibcluster/_sync_calls/walls.py", r"  def paint\("),
-                             ("go/client_walls.go", r"// Paint paints a wall.*options \.\.\.PaintOptions\) error"),
-                             ("go/group_wall_api.go", r"// Color paints a wall.*\.Paint\(ctx, from, options\.\.\.\)"),
-                             ("python/pylibcluster/_calls/wall_api.py", r"a wall\.\s+color = Alias\(WallsCalls.paint"),
-                             ("../include/cluster/client/groups/wall_api.hpp", r"a wall\.\s+Op<void> color\("),
+        self.assertEqual(0, generate(root, "--python", root / "bindings/python").returncode)
+        self.assertIn("Paints a wall, unlike `stop_job`.", (self.call_table(root) / "all.inc").read_text())
+        for name, wanted in (("python/pylibcluster/_calls/wall_api.py",
+                              r"async def color\(.*from_: str,.*drying: Seconds = 120,.*`job_api\.stop`.*each coat.*\"paint\""),
+                             ("python/pylibcluster/_sync_calls/wall_api.py", r"  def color\("),
+                             ("go/group_wall_api.go",
+                              r"// Color paints a wall, unlike `JobAPI\(\)\.Stop`.*options \.\.\.PaintOptions\) error.*\"paint\""),
                              ("../docs/reference/client-calls.md", r"`color` \| `paint`"),
                              ("go/records_client.go", r"see \{x\}\. Nil: 120 s\.\s+Drying \*time.Duration")):
             self.assertRegex((root / "bindings" / name).read_text(), "(?s)" + wanted)
-        shutil.copy(ROOT / "include/cluster/client.hpp", root / "include/cluster")
-        shutil.copy(ROOT / GROUPS, root / GROUPS)
+        shutil.copytree(ROOT / "include", root / "include", dirs_exist_ok=True)
+        shutil.copy(ROOT / NAMES, root / NAMES)
         done = generate(root, "--check")
         self.assertEqual(1, done.returncode)
-        self.assertRegex(done.stderr, r"(?s)client_walls.go.*group_wall_api.go.*client-calls.md")
+        self.assertRegex(done.stderr, r"(?s)group_wall_api.go.*client-calls.md")
 
     def test_the_version_reaches_each_language(self) -> None:
         root = self.tree_with("bool is_wet = false;")
@@ -102,53 +119,34 @@ class Bindings(unittest.TestCase):
                                  ("std::uint32_t coats = usual();", "PaintOptions::coats: its default")):
             self.assertIn(problem, generate(self.tree_with(members)).stderr)
 
-    def test_each_method_needs_one_group_and_its_own_name(self):
-        for group, problem in (("", "no group has `paint`"),
-                               ("  paint submit", "`submit` is already in job_api"),
-                               ("  deploy=paint", "`deploy_application` and `paint` are both application_api.deploy"),
-                               ("  pant", "Client has no method `pant`"),
-                               ("  delete=paint", "`delete` is a keyword"),
-                               ("job: Walls.", "already has a group or a method `job_api`"),
-                               ("enable: Walls.", "already has a group or a method `enable_api`"),
-                               ("paint", "write `GROUP: Comment.`")):
-            done = generate(self.tree_with("", group))
+    def test_each_method_needs_its_own_name_in_c(self):
+        for names, method, problem in (("", "color", "wall_api.color has no name for C"),
+                                       ("wall_api:\n  color=submit", "color", "`color=submit` repeats"),
+                                       ("wall_api:\n  color=paint color=dye", "color", "`color=dye` repeats"),
+                                       ("wall_api:\n  color pant", "color", "there is no method `wall_api.pant`"),
+                                       ("wall_api:\n  raise=paint", "raise", "a keyword of Python"),
+                                       ("paint", "color", "write `GROUP:`")):
+            done = generate(self.tree_with("", names, method))
             self.assertEqual(1, done.returncode)
             self.assertIn(problem, done.stderr)
 
 
 class CppGroups(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls) -> None:
-        cls.include = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        generate(ROOT, "--headers", cls.include).check_returncode()
-        cls.GENERATED = "".join(path.read_text() for path in cls.include.glob("cluster/client/groups/*"))
-
     def compile(self, code, *flags):
         if not COMPILER:
             self.skipTest("no C++ compiler is installed")
-        subprocess.run([COMPILER, "-std=c++20", "-I", self.include, "-I", ROOT / "include", *flags, "-xc++", "-"],
+        subprocess.run([COMPILER, "-std=c++20", "-I", ROOT / "include", *flags, "-xc++", "-"],
                        text=True, input="#include <cluster/client.hpp>\n" + code, timeout=300, check=True)
 
-    def test_each_flat_method_is_called_by_one_method_with_the_same_arguments(self):
-        head = r"(?m)^  ((?:Op|Stream)<.*?>)\s(\w+)\(([^;{]*)\) const"
-        flat = re.findall(head, (ROOT / "include/cluster/client.hpp").read_text())
-        grouped = re.findall(head + r" \{\s+return client_\.(\w+)\(([^;]*)\);", self.GENERATED)
-        self.assertCountEqual([(result, name, parameters.split()) for result, name, parameters in flat],
-                              [(result, called, parameters.split()) for result, _, parameters, called, _ in grouped])
-        for _, _, parameters, _, passed in grouped:
-            self.assertEqual(re.findall(r"(\w+)(?: =|,|$)", parameters), re.findall(r"(\w+)\)?(?:,|$)", passed))
-
-    def test_all_methods_compile_and_programs_keep_their_type_names(self):
-        self.compile("using namespace cluster;\n" + "".join(
-            f"template class cluster_groups::{name}<Client>;\nstruct {name} {{}};\n{name} own_{name};\n"
-            for name in ["ClientGroups", *re.findall(r"(?m)^class (\w+)", self.GENERATED)])
-            + "Op<std::vector<JobInfo>> (Client::*flat)() const = &Client::jobs;\n", "-fsyntax-only")
+    def test_programs_may_have_types_with_the_names_of_groups(self):
+        self.compile("using namespace cluster;\nstruct JobApi {};\nJobApi own;\n"
+                     "Op<std::vector<JobInfo>> (Client::JobApi::*list)() const = &Client::JobApi::list;\n", "-fsyntax-only")
 
     def test_a_program_refers_only_to_the_calls_that_it_makes(self):
         made = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "made.o")
         self.compile("auto use(const cluster::Client& client) { return client.job_api().list(); }", "-c", "-o", made)
         symbols = subprocess.check_output(["nm", "-uC", made], text=True)
-        self.assertEqual(["jobs"], re.findall(r"cluster::Client::(\w+)", symbols))
+        self.assertEqual(["JobApi::list"], re.findall(r"cluster::Client::([\w:]+)", symbols))
 
 
 if __name__ == "__main__":

@@ -18,8 +18,8 @@ async def main(jobs: int) -> None:
     squares = []
     async with Runtime(certificate=certificate, key=key, authorities=authorities) as runtime:
         client = await Client.connect(runtime, masters)
-        for job in await client.find_jobs("snakemake-square"):
-            [stage] = await client.download_outputs(job.id, job.id)
+        for job in await client.job_api.find("snakemake-square"):
+            [stage] = await client.job_api.download_outputs(job.id, job.id)
             squares.append(int(pathlib.Path(stage.directory, "copy").read_text()))
     unittest.TestCase().assertEqual(sorted(squares), [number * number for number in range(jobs)])
     print("all outputs are right")

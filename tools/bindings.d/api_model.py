@@ -1,13 +1,16 @@
-"""Reads the methods of `Client`, and the records and enums that they use, from the public headers."""
+"""Reads the groups of `Client` with their methods, and the records and enums that they use, from the public headers."""
 from __future__ import annotations
 
 import json
+import keyword
 import math
 import pathlib
 import re
+from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from declarations import Declaration, is_function, split
+import call_names
+from declarations import Declaration, Unsupported, is_function, split
 
 SCALARS = {
     "bool": "bool", "double": "float", "Scalar": "float", "Bytes": "bytes", "Duration": "duration",
@@ -16,15 +19,8 @@ SCALARS = {
     "std::int64_t": "int64", "std::uint64_t": "uint64", "std::size_t": "uint64", "Position": "uint64", "Id": "uint64"}
 CONTAINERS = {"std::vector<": "list", "std::optional<": "optional", "std::map<std::string, ": "map"}
 SECONDS = {"milliseconds": 0.001, "seconds": 1, "minutes": 60, "hours": 3600}
-# Each binding has its own form of these methods.
-HANDWRITTEN = ("connect", "with", "with_token", "with_project")
-GROUPS_HEADER = "cluster/client/groups.hpp"  # It is output, which only a build has.
 
 Default = bool | int | float | str | None  # None: zero or empty. Durations are seconds, and enums are words.
-
-
-class Unsupported(Exception):
-    """A header declares something that the bindings cannot express."""
 
 
 @dataclass
@@ -60,16 +56,15 @@ class Member:
 
 @dataclass
 class Method:
-    name: str
-    cpp_name: str  # It differs for overloads.
-    section: str
+    name: str  # In C and HTTP.
+    group: str  # The name of its accessor, such as "job_api".
+    name_in_group: str
     comment: str
     required: list[Member]
     options: list[Type]
     result: Type | None
     is_stream: bool
     route_verb: str = ""  # "GET" or "POST", if the descriptor of a request gives it a route.
-    cpp_parameters: list[str] = field(default_factory=list)  # As they are declared.
 
     def parameter_types(self) -> list[Type]:
         return [parameter.type for parameter in self.required] + self.options
@@ -79,6 +74,14 @@ class Method:
         # Several records of options may have the call's one key.
         surplus = [id(member) for member in members if member.name == "idempotency_key"][:-1]
         return [member for member in members if id(member) not in surplus]
+
+
+@dataclass
+class Group:
+    name: str  # That of its accessor, such as "job_api".
+    class_name: str
+    comment: str
+    methods: list[Method]
 
 
 def reachable(types: list[Type]) -> set[str]:
@@ -100,7 +103,8 @@ class Api:
         texts = [*self._headers.values(), *(path.read_text() for path in root.glob("src/base/task/*.hpp"))]
         self._words = {name: re.findall(r'"([^"]*)"', words) for text in texts
                        for name, words in re.findall(r"struct [\w:]*Words<([\w:]+)> \{(.*?)\};", text, re.S)}
-        self.methods = self._read_methods()
+        self.groups = self._read_groups()
+        self.methods = [method for group in self.groups for method in group.methods]
         verbs = {name: verb for path in root.glob("src/api/wire/*_messages.hpp")
                  for verb, name in re.findall(r'\.http =\s+"(\w+) [^"]*",\s+\.call = "(\w+)"', path.read_text())}
         for method in self.methods:
@@ -122,34 +126,32 @@ class Api:
                 subjects[one.subject].append(one)
         return {subject: types for subject, types in subjects.items() if types}
 
-    def headers_of(self, one: Type) -> set[str]:
-        """Returns our headers that declare the names in this type."""
-        subjects = {self._declared[name][0] for name in re.findall(r"\w+", one.cpp) if name in self._declared}
-        return {header for header in self._headers if pathlib.Path(header).stem in subjects}
-
     def error_codes(self) -> list[tuple[str, str]]:
         """Returns the word in JSON and the name in messages of each error code, by number."""
         names = {word: name for path in self._root.glob("src/base/result.cpp")
                  for word, name in re.findall(r'case Errc::(\w+): return "(.*)";', path.read_text())}
         return [(value.word, names.get(value.name, value.name)) for value in self._type("Errc").values]
 
-    def methods_by_subject(self) -> dict[str, list[Method]]:
-        subjects: dict[str, list[Method]] = {}
-        for method in self.methods:
-            subjects.setdefault(re.split(r"\W", method.section.removeprefix("The "))[0].lower(), []).append(method)
-        return subjects
+    def comment_of(self, method: Method, spelled: Callable[[Method], str]) -> str:
+        """Returns the method's comment, in which `spelled` names the methods that it mentions."""
+        parameters = [member.name for member in method.required + method.optional()]
+        mentioned = {f"{one.group}().{one.name_in_group}": one for one in self.methods}
+        mentioned |= {one.name_in_group: one for one in self.methods
+                      if one.group == method.group and one.name_in_group not in parameters}
+        return re.sub(r"`([\w().]+)`", lambda found: f"`{spelled(mentioned[found[1]])}`" if found[1] in mentioned else found[0],
+                      method.comment)
 
     def _read_header(self, header: str) -> None:
         text = (self._root / "include" / header).read_text()
         for included in re.findall(r'^#include "(.*)"', text, re.M):
-            if included not in self._headers and included != GROUPS_HEADER:
+            if included not in self._headers:
                 self._read_header(included)
         self._headers[header] = text
         self._declare(text, pathlib.Path(header).stem, "")
 
     def _declare(self, text: str, subject: str, scope: str) -> None:
         for declaration in split(text):
-            if found := re.match(r"(?:struct|class|enum class|using) (\w+) [:{=]", declaration.code):
+            if found := re.match(r"(?:struct|class|enum class|using) ([\w:]+) [:{=]", declaration.code):
                 self._declared[scope + found[1]] = subject, declaration
                 if declaration.code.startswith("struct"):
                     self._declare(declaration.body, subject, f"{scope}{found[1]}::")
@@ -204,31 +206,44 @@ class Api:
             members.append(Member(found[2], its_type, default, declaration.comment))
         return members
 
-    def _read_methods(self) -> list[Method]:
-        public = self._declared["Client"][1].body.split("public:")[1].split(" private:")[0]
-        return [self._method(declaration) for declaration in split(public)
-                if declaration.code.split("(")[0].split()[-1] not in HANDWRITTEN]
+    def _public_part(self, name: str) -> list[Declaration]:
+        return split(self._declared[name][1].body.split("public:")[1].split(" private:")[0])
 
-    def _method(self, declaration: Declaration) -> Method:
+    def _read_groups(self) -> list[Group]:
+        names = call_names.read(self._root)
+        groups = []
+        for accessor in self._public_part("Client"):
+            if found := re.fullmatch(r"(\w+Api) (\w+)\(\) const", accessor.code):
+                cpp = "Client::" + found[1]
+                methods = [self._method(found[2], one, names) for one in self._public_part(cpp)
+                           if not one.code.startswith("explicit ")]
+                groups.append(Group(found[2], found[1], self._declared[cpp][1].comment, methods))
+        if names:
+            raise Unsupported(f"{call_names.SOURCE}: there is no method `{'.'.join(min(names))}`")
+        return groups
+
+    def _method(self, group: str, declaration: Declaration, names: dict[tuple[str, str], str]) -> Method:
+        """Takes the method's entry out of `names`."""
         found = re.fullmatch(r"(Op|Stream)<(.*?)> (\w+)\((.*)\) const", declaration.code)
         if not found or not declaration.comment:
             raise Unsupported(f"`{declaration.code}` must be const, return an Op or a Stream, and have a comment")
-        place = f"Client::{found[3]}"
-        method = Method(found[3], found[3], declaration.section.split(".")[0], declaration.comment, [], [],
+        place = f"{group}.{found[3]}"
+        if keyword.iskeyword(found[3]):
+            raise Unsupported(f"{place}: that is a keyword of Python; choose another name")
+        if (group, found[3]) not in names:
+            raise Unsupported(f"{place} has no name for C and HTTP, or is overloaded; see {call_names.SOURCE}")
+        method = Method(names.pop((group, found[3])), group, found[3], declaration.comment, [], [],
                         None if found[2] == "void" else self._type(found[2], place), found[1] == "Stream")
         for text in filter(None, re.split(r"(?<!<std::string), ", found[4].strip())):
             parameter = re.fullmatch(r"(\w+Options) \w+ = defaults_of<\1>\(\)|([^=]+) (\w+)", text)
             if not parameter:
                 raise Unsupported(f"{place}: write `TYPE name` or `...Options name = defaults_of<...>()`, not `{text}`")
-            method.cpp_parameters.append(text)
             if parameter[1]:
                 method.options.append(self._type(parameter[1], place))
             else:
                 method.required.append(Member(parameter[3], self._type(parameter[2], place)))
-        if method.name == "wait":
-            method.name += "_" + method.required[0].name
-        names = ["timeout"] + [member.name for member in method.required + method.optional()]
-        if repeated := [name for name in names if names.count(name) > 1]:
+        arguments = ["timeout"] + [member.name for member in method.required + method.optional()]
+        if repeated := [name for name in arguments if arguments.count(name) > 1]:
             raise Unsupported(f"{place} would have two arguments named `{repeated[0]}`; rename one")
         return method
 

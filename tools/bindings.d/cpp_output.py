@@ -3,7 +3,7 @@ import json
 import textwrap
 
 import http_methods
-from api_model import Api, Method, Type, reachable
+from api_model import Api, Group, Method, Type, reachable
 from output_text import WIDTH, file_text, listed
 
 FOLDER = "client/json/generated"
@@ -36,8 +36,9 @@ def description(one: Type, linkage: str = "static ") -> list[str]:
     return lines + ["}", ""]
 
 
-def entry(method: Method) -> list[str]:
-    lines = with_comment(f'  method = &add_method(table, "{method.name}", subject', method.comment)
+def entry(api: Api, method: Method) -> list[str]:
+    lines = with_comment(f'  method = &add_method(table, "{method.name}", subject',
+                         api.comment_of(method, lambda other: other.name))
     lines += [f'  add_parameter<{one.type.cpp}>(*method, "{one.name}");' for one in method.required]
     lines += [f"  add_parameter<{one.cpp}>(*method);" for one in method.options]
     if method.result:
@@ -46,10 +47,10 @@ def entry(method: Method) -> list[str]:
     parameters = "const Client& client, Arguments&" + (" given" if taken else "")
     if method.is_stream:
         lines += [f"  method->open = []({parameters}) {{",
-                  f"    return encode_values(client.{method.cpp_name}({taken}));"]
+                  f"    return encode_values(client.{method.group}().{method.name_in_group}({taken}));"]
     else:
         lines += [f"  method->call = []({parameters}, Promise<std::string>& done) {{",
-                  f"    encode_result(client.{method.cpp_name}({taken}), done);"]
+                  f"    encode_result(client.{method.group}().{method.name_in_group}({taken}), done);"]
     return ["", *lines, "  };"]
 
 
@@ -65,10 +66,10 @@ def public_shapes(types: list[Type]) -> list[str]:
     return [f"template const Shape& public_shape<{one.cpp}>();" for one in types if one.kind == "record"]
 
 
-def calls_of(subject: str, methods: list[Method]) -> list[str]:
-    return [f"static void add_{subject}_calls(std::vector<Method>& table) {{",
-            f'  const char* const subject = "{methods[0].section}";', "  Method* method = nullptr;",
-            *(line for method in methods for line in entry(method)), "}", ""]
+def calls_of(api: Api, group: Group) -> list[str]:
+    return [f"static void add_{group.name}_calls(std::vector<Method>& table) {{",
+            f'  const char* const subject = "{group.name}";', "  Method* method = nullptr;",
+            *(line for method in group.methods for line in entry(api, method)), "}", ""]
 
 
 def with_shapes(lines: list[str], types: list[Type]) -> list[str]:
@@ -83,11 +84,10 @@ def files(api: Api) -> dict[str, str]:
     noted = [one for one in every if one.name in noted_names]
     others = [one for one in every if one.name not in noted_names]
     declarations = [*(f"void describe(Type&, const {one.cpp}&);" for one in noted), ""]
-    subjects = api.methods_by_subject()
     table = [*(line for one in others for line in description(one)),
-             *(line for subject, methods in subjects.items() for line in calls_of(subject, methods)),
+             *(line for group in api.groups for line in calls_of(api, group)),
              "static std::vector<Method> make_table() {", "  std::vector<Method> table;",
-             *(f"  add_{subject}_calls(table);" for subject in subjects), "  return table;", "}", ""]
+             *(f"  add_{group.name}_calls(table);" for group in api.groups), "  return table;", "}", ""]
     noted_lines = [line for one in noted for line in description(one, linkage="")]
     parts = {"all": with_shapes(declarations + table, others),
              "noted_records": with_shapes(declarations + noted_lines, noted),

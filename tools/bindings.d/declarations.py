@@ -7,6 +7,10 @@ TOKEN = re.compile(r'//.*|"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\])\'|CLUSTER_FIELDS
 IGNORED = re.compile(r"^(#(.*\\\n)*.*|namespace [\w:]+ \{|\}  // namespace.*)$", re.M)
 
 
+class Unsupported(Exception):
+    """A header declares something that the bindings cannot express."""
+
+
 @dataclass
 class Declaration:
     code: str  # On one line, without comments and without the final semicolon.

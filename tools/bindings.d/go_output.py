@@ -3,8 +3,7 @@ import json
 import re
 
 import http_methods
-from api_model import Api, Member, Method, Type
-from groups import Group, comment_of
+from api_model import Api, Group, Member, Method, Type
 from output_text import file_text, listed, wrapped
 
 SCALARS = {"bool": "bool", "int": "int", "int64": "int64", "uint64": "uint64", "float": "float64", "string": "string",
@@ -93,7 +92,11 @@ def option_interface(method: Method) -> list[str]:
     return lines
 
 
-def function_head(receiver: str, name: str, method: Method, comment: str) -> list[str]:
+def function_head(api: Api, method: Method) -> list[str]:
+    def spelled(other: Method) -> str:
+        return ("" if other.group == method.group else exported(other.group) + "().") + exported(other.name_in_group)
+
+    name, comment = exported(method.name_in_group), api.comment_of(method, spelled)
     parameters = ["ctx context.Context", *(f"{local(one.name)} {type_text(one.type)}" for one in method.required)]
     if method.options:
         parameters.append(f"options ...{option_type(method)}")
@@ -101,32 +104,28 @@ def function_head(receiver: str, name: str, method: Method, comment: str) -> lis
     returned = f"(*Stream[{result}], error)" if method.is_stream else f"({result}, error)" if result else "error"
     verb = "" if re.match(r"\w+s\b", comment) else "is "
     return ["", *wrapped(f"{name} {verb}{comment[0].lower()}{comment[1:]}", "// "),
-            *listed(f"func ({receiver}) {name}(", parameters, f") {returned} {{", "\t")]
+            *listed(f"func (g {exported(method.group)}) {name}(", parameters, f") {returned} {{", "\t")]
 
 
-def function(method: Method) -> list[str]:
+def function(api: Api, method: Method) -> list[str]:
     given = "arguments{" + ", ".join(f'"{one.name}": {local(one.name)}' for one in method.required) + "}"
     if method.options:
         given = f"withOptions({given}, options)"
-    call = f'(ctx, c, "{method.name}", given)'
+    call = f'(ctx, g.client, "{method.name}", given)'
     if method.result:
         body = [f"\treturn {'openStream' if method.is_stream else 'invoke'}[{type_text(method.result)}]{call}"]
     else:
         body = [f"\t_, err := invoke[any]{call}", "\treturn err"]
-    return [*function_head("c *Client", exported(method.name), method, method.comment), f"\tgiven := {given}", *body, "}"]
+    return [*function_head(api, method), f"\tgiven := {given}", *body, "}"]
 
 
-def group_type(group: Group, groups: list[Group]) -> list[str]:
+def group_type(api: Api, group: Group) -> list[str]:
     kind = exported(group.name)
-    lines = ["", *wrapped(f"{kind} has the calls for {group.comment[0].lower()}{group.comment[1:]}", "// "),
-             f"type {kind} struct{{ client *Client }}", "",
-             f"// {kind} returns that group of calls, with this client's token and project.",
-             f"func (c *Client) {kind}() {kind} {{ return {kind}{{c}} }}"]
-    for name, method in group.methods.items():
-        passed = ["ctx", *(local(one.name) for one in method.required), *["options..."] * bool(method.options)]
-        lines += [*function_head(f"g {kind}", exported(name), method, comment_of(method, groups, exported)),
-                  f"\treturn g.client.{exported(method.name)}({', '.join(passed)})", "}"]
-    return lines
+    return ["", *wrapped(f"{kind} has the calls for {group.comment[0].lower()}{group.comment[1:]}", "// "),
+            f"type {kind} struct{{ client *Client }}", "",
+            f"// {kind} returns that group of calls, with this client's token and project.",
+            f"func (c *Client) {kind}() {kind} {{ return {kind}{{c}} }}",
+            *(line for method in group.methods for line in function(api, method))]
 
 
 def tables(api: Api) -> list[str]:
@@ -146,14 +145,12 @@ def source(lines: list[str]) -> str:
     return file_text("//", ["", "package cluster", *(["", "import (", *imports, ")"] if imports else []), *lines])
 
 
-def files(api: Api, groups: list[Group]) -> dict[str, str]:
+def files(api: Api) -> dict[str, str]:
     made = {f"records_{subject}": source([line for one in types for line in definition(one, one.name in api.inputs)])
             for subject, types in api.types_by_subject(api.used).items()}
     made["records_call_options"] = source(
         [line for method in api.methods if len(method.options) > 1 for line in option_interface(method)])
-    for subject, methods in api.methods_by_subject().items():
-        made[f"client_{subject}"] = source([line for method in methods for line in function(method)])
-    for group in groups:
-        made[f"group_{group.name}"] = source(group_type(group, groups))
+    for group in api.groups:
+        made[f"group_{group.name}"] = source(group_type(api, group))
     made["client_tables"] = source(tables(api))
     return {f"bindings/go/{name}.go": text for name, text in made.items()}

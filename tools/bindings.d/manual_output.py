@@ -1,26 +1,25 @@
-"""Writes the manual's table of the client's groups and flat names."""
+"""Writes the manual's table of the client's calls."""
+from api_model import Api
 from go_output import exported
-from groups import Group
 from output_text import NOTICE
 
 INTRODUCTION = """# Client calls
 
-Each call of the [client](../library/client.md) has a name in its group and a flat name, which take the same arguments.
-C, calls by name with JSON, and error messages use the flat names.
+Each call of the [client](../library/client.md) is a method of one group. C, HTTP and error messages have no groups, and
+name a call with one word.
 
-| language | in its group | flat |
-|---|---|---|
-| C++ | `client.job_api().stop(id)` | `client.stop_job(id)` |
-| Python | `client.job_api.stop(id)` | `client.stop_job(id)` |
-| Go | `client.JobAPI().Stop(ctx, id)` | `client.StopJob(ctx, id)` |"""
+| language | stopping a job |
+|---|---|
+| C++ | `client.job_api().stop(id)` |
+| Python | `client.job_api.stop(id)` |
+| Go | `client.JobAPI().Stop(ctx, id)` |
+| C and HTTP | `stop_job` |"""
 
 
-def files(groups: list[Group]) -> dict[str, str]:
+def files(api: Api) -> dict[str, str]:
     lines = [INTRODUCTION.replace("\n", f"\n\n<!-- {NOTICE} -->\n", 1)]
-    for group in groups:
+    for group in api.groups:
         lines += ["", f"## {group.name}", "", f"{group.comment} Go: `{exported(group.name)}()`.", "",
-                  "| method | flat name |", "|---|---|"]
-        for name, method in group.methods.items():
-            overload = f" (C++: `{method.cpp_name}`)" if method.cpp_name != method.name else ""
-            lines.append(f"| `{name}` | `{method.name}`{overload} |")
+                  "| method | in C and HTTP |", "|---|---|",
+                  *(f"| `{method.name_in_group}` | `{method.name}` |" for method in group.methods)]
     return {"docs/reference/client-calls.md": "\n".join(lines) + "\n"}

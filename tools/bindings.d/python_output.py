@@ -2,11 +2,11 @@
 import ast
 import json
 import keyword
+import re
 from typing import NamedTuple
 
 import http_methods
-from api_model import Api, Member, Method, Type, reachable
-from groups import Group, comment_of
+from api_model import Api, Group, Member, Method, Type, reachable
 from output_text import file_text, listed, wrapped
 
 FOLDER = "pylibcluster"
@@ -17,8 +17,8 @@ SCALARS = {"bool": ("bool", "False"), "int": ("int", "0"), "int64": ("int", "0")
 FACTORIES = {"list": "list", "map": "dict", "resources": "dict"}
 BASES = {"JobSpec": "(JobFile)"}  # These add handwritten methods.
 IMPORTS = {"collections.abc": ["Mapping", "Sequence"], "dataclasses": ["dataclass", "field"], "datetime": ["datetime"],
-           "typing": ["Any", "overload"], "pylibcluster": ["api"], "pylibcluster._caller": ["Caller", "Stream"],
-           "pylibcluster._sync_caller": ["SyncCaller", "SyncStream"], "pylibcluster._groups": ["Accessor", "Alias", "Group"],
+           "pylibcluster": ["api"], "pylibcluster._caller": ["Caller", "Stream"],
+           "pylibcluster._sync_caller": ["SyncCaller", "SyncStream"], "pylibcluster._groups": ["Accessor", "Group"],
            "pylibcluster._job_files": ["JobFile"], "pylibcluster._options": ["show_fields"],
            "pylibcluster._records": ["OpenEnum", "Resources", "Seconds", "as_bytes"]}
 INDENT = "    "
@@ -34,7 +34,7 @@ class Style(NamedTuple):
     comment: str
 
 
-STYLES = (Style("_calls", "", "async def", "await ", "Calls", "The methods that `Client` and `HttpClient` inherit."),
+STYLES = (Style("_calls", "", "async def", "await ", "Calls", "The groups that `Client` and `HttpClient` inherit."),
           Style("_sync_calls", "Sync", "def", "", "SyncClient",
                 "A client whose methods block: `SyncClient(run, client)` with a `Blocking` and a `Client` of its loop. "
                 "Any thread may call. Ctrl-C cancels a call, but a change may have been applied by then."))
@@ -99,44 +99,28 @@ def result_of(method: Method) -> str:
     return annotation(method.result, "api.") if method.result else "None"
 
 
-def function(method: Method, style: Style) -> list[str]:
+def function(api: Api, method: Method, style: Style) -> list[str]:
+    comment = api.comment_of(method, lambda other: ("" if other.group == method.group else other.group + ".") + other.name_in_group)
     parameters = ["self", *(parameter(one, True) for one in method.required), "*",
                   *(parameter(one, False) for one in method.optional()), "timeout: Seconds | None = None"]
     arguments = [f'"{one.name}": ' + (f"as_bytes({name_of(one)})" if one.type.kind == "bytes" else name_of(one))
                  for one in method.required + method.optional()]
     result = result_of(method)
     if method.is_stream:
-        start, returned, action = "def", f"{style.prefix}Stream[{result}]", f"return self._stream({result}"
+        start, returned, action = "def", f"{style.prefix}Stream[{result}]", f"return self._client._stream({result}"
     elif method.result:
-        start, returned, action = style.define, result, f"return {style.wait}self._call({result}"
+        start, returned, action = style.define, result, f"return {style.wait}self._client._call({result}"
     else:
-        start, returned, action = style.define, result, f"{style.wait}self._call(object"
-    return ["", *listed(f"    {start} {method.name}(", parameters, f") -> {returned}:", INDENT),
-            *docstring(method.comment, INDENT * 2, method.optional()),
+        start, returned, action = style.define, result, f"{style.wait}self._client._call(object"
+    return ["", *listed(f"    {start} {method.name_in_group}(", parameters, f") -> {returned}:", INDENT),
+            *docstring(comment, INDENT * 2, method.optional()),
             *listed(f'        {action}, "{method.name}", timeout, {{', arguments, "})", INDENT)]
-
-
-def wait_function(overloads: list[Method], style: Style) -> list[str]:
-    def head(taken: str, result: str) -> list[str]:
-        return listed(f"    {style.define} wait(", ["self", f"what: {taken}", "/", "*", "timeout: Seconds | None = None"],
-                      f") -> {result}", INDENT)
-
-    lines, body = [], []
-    for method in overloads:
-        taken = annotation(method.required[0].type, "api.")
-        lines += ["", "    @overload", *head(taken, result_of(method) + ": ...")]
-        body += [f"        if isinstance(what, {taken}):",
-                 f"            return {style.wait}self.{method.name}(what, timeout=timeout)"]
-    names = ", ".join(f"`{method.name}`" for method in overloads)
-    return [*lines, "", *head("object", "Any:"),
-            *docstring(f"Waits for what a change has returned, with one of {names}.", INDENT * 2, []), *body,
-            '        raise TypeError(f"wait() takes what a change has returned, not {what!r}")']
 
 
 def module(summary: str, lines: list[str], imports: dict[str, list[str]], exported: list[str] | None = None) -> str:
     """Adds those of the imports that the lines need."""
     used = {node.id for node in ast.walk(ast.parse("\n".join(lines))) if isinstance(node, ast.Name)}
-    head = [f'"""{summary}"""', "from __future__ import annotations", ""]
+    head = [f'"""{summary}"""', "from __future__ import annotations", "", *["import builtins"] * ("builtins" in used)]
     for source, names in (IMPORTS | imports).items():
         if needed := sorted(name for name in names if name in used or name in (exported or [])):
             parts = listed(f"from {source} import (", needed, ")", INDENT)
@@ -144,35 +128,22 @@ def module(summary: str, lines: list[str], imports: dict[str, list[str]], export
     return file_text("#", head + lines)
 
 
-def group_class(api: Api, group: Group, groups: list[Group], style: Style) -> list[str]:
-    subjects = {method.name: subject for subject, methods in api.methods_by_subject().items() for method in methods}
-    lines = ["", "", f"class {style.prefix}{group.class_name}(Group):", *docstring(group.comment, INDENT, []), "",
-             "    __slots__ = ()", ""]
-    for name, method in group.methods.items():
-        lines += [*wrapped(comment_of(method, groups, dot="."), "    #: "),
-                  f"    {name} = Alias({subjects[method.name].title()}Calls.{method.name})"]
-    return lines
+def group_class(api: Api, group: Group, style: Style) -> list[str]:
+    # In the class, `list` may be a method, so annotations need the type's qualified name.
+    methods = [re.sub(r"(?<![\w.`])list\[", "builtins.list[", line) for method in group.methods for line in function(api, method, style)]
+    return ["", "", f"class {style.prefix}{group.class_name}(Group[{style.prefix}Caller]):",
+            *docstring(group.comment, INDENT, []), "", "    __slots__ = ()", *methods]
 
 
-def call_modules(api: Api, groups: list[Group], style: Style) -> dict[str, str]:
-    made, classes = {}, {}
-    for subject, methods in api.methods_by_subject().items():
-        name = subject.title() + "Calls"
-        classes[f"pylibcluster.{style.package}.{subject}"] = [name]
-        made[f"{style.package}/{subject}"] = module(methods[0].section + ".", [
-            "", "", f"class {name}({style.prefix}Caller):",
-            *(line for method in methods for line in function(method, style))], {})
-    accessors, imports = [""], dict(classes)
-    for group in groups:
+def call_modules(api: Api, style: Style) -> dict[str, str]:
+    made, imports, accessors = {}, {}, [""]
+    for group in api.groups:
         name = style.prefix + group.class_name
         imports[f"pylibcluster.{style.package}.{group.name}"] = [name]
-        made[f"{style.package}/{group.name}"] = module(f"The calls of `client.{group.name}`.",
-                                                       group_class(api, group, groups, style), classes)
+        made[f"{style.package}/{group.name}"] = module(f"The calls of `client.{group.name}`.", group_class(api, group, style), {})
         accessors += [*wrapped(group.comment, "    #: "), f"    {group.name} = Accessor({name})"]
-    made[f"{style.package}/__init__"] = module("Joins the methods of all subjects.", [
-        "", "", *listed(f"class {style.class_name}(", [name for [name] in classes.values()], "):", INDENT),
-        *docstring(style.comment, INDENT, []), *accessors,
-        *wait_function([method for method in api.methods if method.cpp_name == "wait"], style)], imports)
+    made[f"{style.package}/__init__"] = module("Joins the groups of calls.", [
+        "", "", f"class {style.class_name}({style.prefix}Caller):", *docstring(style.comment, INDENT, []), *accessors], imports)
     return made
 
 
@@ -186,7 +157,7 @@ def tables(api: Api) -> str:
         *table("RESUMED", list(http_methods.RESUMED.items()))], {})
 
 
-def files(api: Api, groups: list[Group]) -> dict[str, str]:
+def files(api: Api) -> dict[str, str]:
     # Options are keyword arguments, so they need no classes.
     types = api.types_by_subject(reachable(
         [member.type for method in api.methods for member in method.required + method.optional()] +
@@ -202,6 +173,6 @@ def files(api: Api, groups: list[Group]) -> dict[str, str]:
         "", "__all__ = [", *wrapped(", ".join(map(json.dumps, names)), INDENT), "]", "",
         "show_fields({name: globals()[name] for name in __all__})"], records, names)
     for style in STYLES:
-        made |= call_modules(api, groups, style)
+        made |= call_modules(api, style)
     made["_tables"] = tables(api)
     return {f"{FOLDER}/{name}.py": text for name, text in made.items()}

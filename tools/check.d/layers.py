@@ -93,8 +93,6 @@ def resolve(root, path, header):
         return header  # A generated header.
     if header.startswith("client/json/generated/"):
         return "src/" + header  # The build writes it, and it belongs to that layer.
-    if header == "cluster/client/groups.hpp":
-        return "include/" + header  # The build writes this one too.
     return None
 
 

@@ -15,14 +15,10 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tools/bindings.d"))
 
 import api_model  # noqa: E402
-import cpp_groups_output  # noqa: E402
 import declarations  # noqa: E402
-import groups  # noqa: E402
 import python_output  # noqa: E402
 
-API = api_model.Api(ROOT)
-GROUPS = groups.read(ROOT, API)
-GENERATED_PYTHON = python_output.files(API, GROUPS)
+GENERATED_PYTHON = python_output.files(api_model.Api(ROOT))
 
 CPP_TYPE = re.compile(r"(?:template <.*?> )?(class|struct|enum)(?: class)? (?:\[\[.*?\]\] )?([\w:]+)[^{(]*(?=\{)")
 CPP_INTERNALS = re.compile(r"^namespace ([\w:]*(?:detail|internal|std)) \{$.*?^\}  // namespace \1$", re.M | re.S)
@@ -56,7 +52,7 @@ def cpp_lines(one: declarations.Declaration, indent: str = "", end: str = ";") -
 
 def cpp_reference() -> Iterator[str]:
     written = {str(path.relative_to(ROOT / "include")): path.read_text() for path in ROOT.glob("include/**/*.hpp")}
-    for header, source in sorted((written | cpp_groups_output.files(API, GROUPS)).items()):
+    for header, source in sorted(written.items()):
         introduction, _, text = source.partition("#pragma once")
         text = CPP_INTERNALS.sub("", text).replace(" protected:", " private:")
         yield f"## {header}"
@@ -129,7 +125,7 @@ def python_stub(node: ast.stmt, lines: list[str]) -> str:
 
 
 def python_sections(module: str, name: str, shown: set[ast.stmt]) -> Iterator[str]:
-    """Yields a definition with its groups and base classes, which have most methods of the clients."""
+    """Yields a definition with its base classes and groups, which have the calls of the clients."""
     for origin, node in python_definitions(module, name):
         if node not in shown:
             shown.add(node)

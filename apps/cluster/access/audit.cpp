@@ -37,14 +37,14 @@ int cmd_audit(const AuditCommand& options) {
   if (filter.after == 0 && std::ranges::count(options.given, "--after") > 0) filter.after = 1;
   if (options.since > Duration{})
     filter.since = wall_now() - std::chrono::ceil<WallTime::duration>(options.since);
-  const auto whole = (*client)->audit(filter).get();
+  const auto whole = (*client)->access_api().audit(filter).get();
   if (whole) {
     print_audit(*whole, options);
     return 0;
   }
   if (whole.error().code != Errc::truncated) return fail(whole.error());
   filter.allow_missing = true;  // The next export continues after the remaining entries.
-  if (const auto rest = (*client)->audit(filter).get()) print_audit(*rest, options);
+  if (const auto rest = (*client)->access_api().audit(filter).get()) print_audit(*rest, options);
   return fail(whole.error());
 }
 

@@ -27,19 +27,19 @@ struct CaCommand {
 using CaAction = Result<AuthorityInfo> (*)(const Client&, const CaCommand&);
 
 Result<AuthorityInfo> show_ca(const Client& client, const CaCommand&) {
-  return client.authority().get();
+  return client.authority_api().get().get();
 }
 
 Result<AuthorityInfo> set_ca(const Client& client, const CaCommand& options) {
   if (options.settings == AuthoritySettings())
     return Error{Errc::invalid_argument, "give --lifetime or --grace"};
-  return client.configure_authority(options.settings, options.change).get();
+  return client.authority_api().configure(options.settings, options.change).get();
 }
 
 Result<AuthorityInfo> rotate_ca(const Client& client, const CaCommand& options) {
-  auto begun = client.rotate_authority(options.rotation, options.change).get();
+  auto begun = client.authority_api().rotate(options.rotation, options.change).get();
   if (!begun || !options.wait) return begun;
-  return client.with({.timeout = options.wait.limit}).wait_until_rotated().get();
+  return client.with({.timeout = options.wait.limit}).authority_api().wait_until_rotated().get();
 }
 
 Result<AuthorityInfo> import_ca(const Client& client, const CaCommand& options) {
@@ -47,7 +47,7 @@ Result<AuthorityInfo> import_ca(const Client& client, const CaCommand& options) 
   if (!certificates) return certificates.error();
   const auto key = read_text(options.directory + "/ca.key");
   if (!key) return key.error();
-  return client.import_authority(*certificates, *key, options.change).get();
+  return client.authority_api().import_existing(*certificates, *key, options.change).get();
 }
 
 std::string ca_text(const AuthorityInfo& ca) {

@@ -30,8 +30,9 @@ std::string certificate_state(const IdentityInfo& identity) {
 int run_identities(const IdentitiesCommand& options, bool revokes) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto identities =
-      (revokes ? (*client)->revoke_identity(options.name) : (*client)->identities()).get();
+  const auto identities = (revokes ? (*client)->authority_api().revoke_identity(options.name)
+                                   : (*client)->authority_api().list_identities())
+                              .get();
   if (!identities) return fail(identities.error());
   if (revokes && !identities->empty() && identities->front().kind == IdentityKind::user)
     warn_of_lapsed_workloads(**client);
@@ -66,7 +67,7 @@ void add_identities(CliCommand program) {
       [options] { return run_identities(*options, false); }, common);
   add_show(identities, {.noun = "identity", .keys = {"id", "name"}},
            [](const Client& client, const std::string&) {
-             return json_of_list(client.identities().get());
+             return json_of_list(client.authority_api().list_identities().get());
            });
   const auto revoke = [options] { return run_identities(*options, true); };
   for (const CliCommand& command :

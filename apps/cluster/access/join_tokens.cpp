@@ -36,7 +36,7 @@ Cell invited_rights(const JoinTokenInfo& token) {
 int list_join_tokens(const JoinTokensCommand& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto tokens = (*client)->join_tokens().get();
+  auto tokens = (*client)->authority_api().list_join_tokens().get();
   if (!tokens) return fail(tokens.error());
   if (const std::string& project = options.client.project; !project.empty())
     std::erase_if(*tokens, [&](const JoinTokenInfo& token) { return token.project != project; });
@@ -73,7 +73,7 @@ int create_join_token(JoinTokensCommand options) {
   }
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto token = (*client)->create_join_token(options.token).get();
+  const auto token = (*client)->authority_api().create_join_token(options.token).get();
   if (!token) return fail(token.error());
   warn_of_grant(options.token.rights,
                 !options.token.project.empty() || !options.token.role.empty());
@@ -87,7 +87,7 @@ int create_join_token(JoinTokensCommand options) {
 int remove_join_token(const JoinTokensCommand& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  if (const auto done = (*client)->remove_join_token(options.id).get(); !done)
+  if (const auto done = (*client)->authority_api().remove_join_token(options.id).get(); !done)
     return fail(done.error());
   if (options.json) return print_removed_name(options.id);
   std::printf("join token %s is removed\n", options.id.c_str());
@@ -107,7 +107,7 @@ void add_join_tokens(CliCommand program) {
       [options] { return list_join_tokens(*options); }, common);
   add_show(tokens, {.noun = "join token", .keys = {"id"}},
            [](const Client& client, const std::string&) {
-             return json_of_list(client.join_tokens().get());
+             return json_of_list(client.authority_api().list_join_tokens().get());
            });
   const CliCommand create = tokens.add("create", "Create a token, and print it once",
                                        [options] { return create_join_token(*options); });

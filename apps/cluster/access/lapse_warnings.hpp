@@ -8,7 +8,7 @@ namespace cluster::app {
 
 // The change has succeeded, so a list that cannot be read is no failure.
 inline void warn_of_lapsed_workloads(const Client& client) {
-  const auto lapsed = client.lapsed_workloads().get();
+  const auto lapsed = client.access_api().lapsed_workloads().get();
   if (!lapsed) return;
   for (const LapsedWorkload& one : *lapsed) {
     complain("warning: " + one.kind + " " + one.name + " acts for " + one.submitter +

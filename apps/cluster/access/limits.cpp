@@ -43,7 +43,7 @@ void print_cluster_limits(const std::vector<LimitInfo>& limits) {
 }
 
 int print_limit_list(const Client& client, const LimitsCommand& options) {
-  const auto list = client.limits({.team = options.team}).get();
+  const auto list = client.project_api().limits({.team = options.team}).get();
   if (!list) return fail(list.error());
   if (options.json) {
     std::puts(record_to_json(*list, 2).c_str());
@@ -80,7 +80,7 @@ int cmd_limits(const LimitsCommand& options) {
   const auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   if (!options.shares.empty()) {
-    const auto set = (*client)->set_shares(*change, options.change).get();
+    const auto set = (*client)->project_api().set_shares(*change, options.change).get();
     if (!set) return fail(set.error());
   }
   return print_limit_list(**client, options);

@@ -31,7 +31,7 @@ struct RightsOptions {
 
 // Says why the caller may not see everybody's grants; empty if they may.
 std::string refusal_of_list(const Client& client) {
-  const auto check = client.check_permission("permissions").get();
+  const auto check = client.access_api().check("permissions").get();
   return check ? check->reason : "";
 }
 
@@ -45,7 +45,7 @@ int print_grant(const GrantRecord& grant, bool json) {
 int cmd_rights(const RightsOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto grants = (*client)->grants().get();
+  auto grants = (*client)->access_api().list_grants().get();
   if (!grants) return fail(grants.error());
   // People without the permission `permissions` see only the grants that concern them.
   const std::string refusal = grants->empty() ? refusal_of_list(**client) : "";
@@ -67,8 +67,10 @@ int cmd_rights(const RightsOptions& options) {
 int cmd_grant(const RightsOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto grant =
-      (*client)->grant(options.principal, options.rights, options.scope, options.change).get();
+  const auto grant = (*client)
+                         ->access_api()
+                         .grant(options.principal, options.rights, options.scope, options.change)
+                         .get();
   if (!grant) return fail(grant.error());
   warn_of_grant(options.rights, !grant->role.empty() || !grant->job.empty());
   return print_grant(*grant, options.json);
@@ -77,8 +79,10 @@ int cmd_grant(const RightsOptions& options) {
 int cmd_revoke(const RightsOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto left =
-      (*client)->revoke(options.principal, options.rights, options.scope, options.change).get();
+  const auto left = (*client)
+                        ->access_api()
+                        .revoke(options.principal, options.rights, options.scope, options.change)
+                        .get();
   if (!left) return fail(left.error());
   warn_of_lapsed_workloads(**client);
   return print_grant(*left, options.json);
@@ -89,7 +93,7 @@ int cmd_can_i(const RightsOptions& options) {
   if (!client) return fail(client.error());
   PermissionOptions scope{.role = options.scope.role, .job = options.scope.job};
   if (!options.scope.users.empty()) scope.user = options.scope.users.front();
-  const auto check = (*client)->check_permission(options.rights.front(), scope).get();
+  const auto check = (*client)->access_api().check(options.rights.front(), scope).get();
   if (!check) return fail(check.error());
   if (options.json) {
     std::printf("%s\n", record_to_json(*check, 2).c_str());
@@ -103,7 +107,7 @@ int cmd_can_i(const RightsOptions& options) {
 }
 
 int print_host_privileges(const Client& client, bool json) {
-  const auto report = client.host_privileges().get();
+  const auto report = client.access_api().host_privileges().get();
   if (!report) return fail(report.error());
   if (json) {
     std::printf("%s\n", record_to_json(*report, 2).c_str());
@@ -147,9 +151,10 @@ void add_rights(CliCommand program) {
   const auto options = std::make_shared<RightsOptions>();
   const auto list = [options] { return cmd_rights(*options); };
   const CliCommand rights = program.add("rights", "Show and change permissions (RBAC)", list);
-  add_show(
-      rights, {.noun = "grant", .keys = {"principal", "id"}, .has_namesakes = true},
-      [](const Client& client, const std::string&) { return json_of_list(client.grants().get()); });
+  add_show(rights, {.noun = "grant", .keys = {"principal", "id"}, .has_namesakes = true},
+           [](const Client& client, const std::string&) {
+             return json_of_list(client.access_api().list_grants().get());
+           });
   for (const CliCommand& command :
        {rights, rights.add("list", "List them (the default subcommand)", list)}) {
     command.json(options->json);

@@ -67,7 +67,7 @@ int cmd_set_secret(const SecretOptions& options) {
   auto value = read_value(options);
   if (!value) return fail(value.error());
   const auto secret =
-      (*client)->set_secret(options.name, Bytes(*std::move(value)), options.change).get();
+      (*client)->secret_api().set(options.name, Bytes(*std::move(value)), options.change).get();
   if (!secret) return fail(secret.error());
   if (options.json) return print_changed_row(list_of(std::vector{*secret}, wall_now()));
   std::printf("secret %s is stored (%s)\n", options.name.c_str(),
@@ -78,7 +78,7 @@ int cmd_set_secret(const SecretOptions& options) {
 int cmd_secrets(const SecretOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto secrets = (*client)->secrets().get();
+  const auto secrets = (*client)->secret_api().list().get();
   if (!secrets) return fail(secrets.error());
   print(list_of(*secrets, wall_now()), options.json);
   return 0;
@@ -87,9 +87,9 @@ int cmd_secrets(const SecretOptions& options) {
 int cmd_remove_secret(const SecretOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto done = (*client)->remove_secret(options.name, options.change).get();
+  const auto done = (*client)->secret_api().remove(options.name, options.change).get();
   if (!done) return fail(done.error());
-  if (const auto users = (*client)->jobs_using_secret(options.name).get();
+  if (const auto users = (*client)->secret_api().jobs_using(options.name).get();
       users && !users->empty()) {
     complain(fmt::format("{} cannot start again without it", fmt::join(*users, ", ")));
   }
@@ -101,7 +101,7 @@ int cmd_remove_secret(const SecretOptions& options) {
 int cmd_reseal_secrets(const SecretOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto secrets = (*client)->reseal_secrets().get();
+  const auto secrets = (*client)->secret_api().reseal().get();
   if (!secrets) return fail(secrets.error());
   if (options.json) {
     print(list_of(*secrets, wall_now()), true);
@@ -135,7 +135,7 @@ void add_secrets(CliCommand program) {
   const CliCommand again = secrets.add("list", "List secrets without values", list);
   add_show(secrets, {.noun = "secret", .keys = {"name"}, .is_in_project = true},
            [](const Client& client, const std::string&) {
-             return json_of_list(client.secrets().get());
+             return json_of_list(client.secret_api().list().get());
            });
   for (const CliCommand& command : {secrets, set, remove, reseal, again}) {
     command.json(options->json);

@@ -57,7 +57,7 @@ Result<TeamOptions> team_options_of(const TeamCommand& options) {
 // An invitation makes a local user, which ends the sessions that a login provider gave that name.
 void report_ended_sign_ons(const Client& client, const TeamInfo& team,
                            const std::vector<TokenInfo>& before) {
-  const auto after = client.tokens().get();
+  const auto after = client.access_api().list_tokens().get();
   if (!after) return;
   for (const TeamMember& member : team.members) {
     const auto has_ended = [&](const TokenInfo& token) {
@@ -77,8 +77,8 @@ int cmd_create_team(const TeamCommand& options) {
   const auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   Result<std::vector<TokenInfo>> tokens = std::vector<TokenInfo>();
-  if (!settings->members.empty()) tokens = (*client)->tokens().get();
-  const auto team = (*client)->create_team(options.name, *settings).get();
+  if (!settings->members.empty()) tokens = (*client)->access_api().list_tokens().get();
+  const auto team = (*client)->project_api().create_team(options.name, *settings).get();
   if (!team) return fail(team.error());
   if (tokens && !tokens->empty()) report_ended_sign_ons(**client, *team, *tokens);
   warn_of_grant(settings->rights, true);
@@ -86,12 +86,13 @@ int cmd_create_team(const TeamCommand& options) {
     std::puts(record_to_json(*team, 2).c_str());
     return 0;
   }
-  const auto project = (*client)->project(team->project).get();
+  const auto project = (*client)->project_api().get(team->project).get();
   fmt::print("team {} has the project {} and the role {}\n",
              project && !project->team.empty() ? project->team : team->project, team->project,
              team->role);
   if (settings->limit || settings->guarantee || settings->class_max) {
-    if (const auto role = (*client)->role(team->role).get()) print(quotas_of({*role}), false);
+    if (const auto role = (*client)->role_api().get(team->role).get())
+      print(quotas_of({*role}), false);
   }
   for (const TeamMember& member : team->members) {
     if (member.invitation.empty()) {
@@ -121,7 +122,7 @@ void report_team_state(const TeamStatus& team) {
 }
 
 int cmd_teams(const Client& client, const TeamCommand& options) {
-  const auto teams = client.teams().get();
+  const auto teams = client.project_api().list_teams().get();
   if (!teams) return fail(teams.error());
   if (options.json) {
     std::puts(record_to_json(*teams, 2).c_str());
@@ -132,7 +133,7 @@ int cmd_teams(const Client& client, const TeamCommand& options) {
 }
 
 int cmd_show_team(const Client& client, const TeamCommand& options) {
-  const auto team = client.team(options.name).get();
+  const auto team = client.project_api().get_team(options.name).get();
   if (!team) return fail(team.error());
   if (options.json) {
     std::puts(record_to_json(*team, 2).c_str());
@@ -153,13 +154,13 @@ int cmd_show_team(const Client& client, const TeamCommand& options) {
 
 // Others may use what the team's role has stored outside its projects.
 void report_data_outside_team(const Client& client, const std::string& role) {
-  if (const auto list = client.volumes().get()) {
+  if (const auto list = client.volume_api().list().get()) {
     for (const auto& volume : list->volumes) {
       if (rules::is_role_within(volume.role, role))
         complain("the volume " + volume.name + " stays; `cluster volumes remove` deletes it");
     }
   }
-  if (const auto secrets = client.secrets().get()) {
+  if (const auto secrets = client.secret_api().list().get()) {
     for (const auto& secret : *secrets) {
       if (secret.name.starts_with(role + "/"))
         complain("the secret " + secret.name + " stays; `cluster secrets remove` deletes it");
@@ -169,7 +170,7 @@ void report_data_outside_team(const Client& client, const std::string& role) {
 
 // The grace period of a task may be long, so a removal says what it waits for.
 void report_tasks_of_team(const Client& client, const std::string& role) {
-  auto tasks = client.tasks({.open_only = true}).get();
+  auto tasks = client.task_api().list({.open_only = true}).get();
   if (!tasks) return;
   std::erase_if(*tasks,
                 [&](const TaskInfo& task) { return !rules::is_role_within(task.role, role); });
@@ -179,15 +180,17 @@ void report_tasks_of_team(const Client& client, const std::string& role) {
 }
 
 int cmd_remove_team(const Client& client, const TeamCommand& options) {
-  const auto before = client.team(options.name).get();
+  const auto before = client.project_api().get_team(options.name).get();
   if (!before) return fail(before.error());
   report_tasks_of_team(client.with_project({}), before->role);
-  const auto done =
-      client.with({.timeout = options.wait.limit}).remove_team(options.name, options.removal).get();
+  const auto done = client.with({.timeout = options.wait.limit})
+                        .project_api()
+                        .remove_team(options.name, options.removal)
+                        .get();
   if (!done) return fail(done.error());
   report_kept_reservations(client, before->role);
   if (options.removal.volumes) report_data_outside_team(client.with_project({}), before->role);
-  if (const auto left = client.team(options.name).get()) report_team_state(*left);
+  if (const auto left = client.project_api().get_team(options.name).get()) report_team_state(*left);
   if (options.json) return print_removed_name(before->name);
   fmt::print("removed team {}\n", before->name);
   return 0;

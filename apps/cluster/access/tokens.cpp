@@ -29,7 +29,7 @@ struct TokensOptions {
 int cmd_tokens(const TokensOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto tokens = (*client)->tokens().get();
+  const auto tokens = (*client)->access_api().list_tokens().get();
   if (!tokens) return fail(tokens.error());
   print(list_of(*tokens, wall_now()), options.json);
   return 0;
@@ -38,10 +38,10 @@ int cmd_tokens(const TokensOptions& options) {
 int cmd_make_token(const TokensOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto token = (*client)->create_token(options.token, options.change).get();
+  const auto token = (*client)->access_api().create_token(options.token, options.change).get();
   if (!token) return fail(token.error());
   if (options.aws && token->aws_access_key_id.empty()) {
-    static_cast<void>((*client)->remove_token(token->id).get());
+    static_cast<void>((*client)->access_api().remove_token(token->id).get());
     return fail(
         Error{Errc::unsupported,
               "--aws needs masters of this version with a secrets key (--secrets-key FILE)"});
@@ -61,7 +61,7 @@ int cmd_make_token(const TokensOptions& options) {
 int cmd_remove_token(const TokensOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto done = (*client)->remove_token(options.id, options.change).get();
+  const auto done = (*client)->access_api().remove_token(options.id, options.change).get();
   if (!done) return fail(done.error());
   if (options.json) return print_removed_name(options.id);
   std::printf("token %s is removed\n", options.id.c_str());
@@ -75,7 +75,7 @@ void add_tokens(CliCommand program) {
   const auto list = [options] { return cmd_tokens(*options); };
   const CliCommand tokens = program.add("tokens", "Create, list and revoke access tokens", list);
   add_show(tokens, {.noun = "token", .keys = {"id"}}, [](const Client& client, const std::string&) {
-    return json_of_list(client.tokens().get());
+    return json_of_list(client.access_api().list_tokens().get());
   });
   for (const CliCommand& command :
        {tokens, tokens.add("list", "List them (the default subcommand)", list)}) {

@@ -312,7 +312,7 @@ Result<FoundCluster> find_cluster(const ConnectOptions& options) {
 
 Error with_project_hint(const Client& client, const std::string& name, Error error) {
   if (error.code != Errc::not_found) return error;
-  const auto found = client.with_project("").resolve_name(name).get();
+  const auto found = client.with_project("").job_api().resolve_name(name).get();
   if (found && *found != name && *found != error.reason.value("name")) {
     error.context += fmt::format("; project {} has one: write {}", project_of_name(*found), *found);
   } else if (!found && found.error().code == Errc::invalid_argument) {
@@ -338,7 +338,7 @@ Result<std::unique_ptr<CliClient>> CliClient::open(const ConnectOptions& options
       !may_be_team_member(*cluster, options.security))
     return opened;
   Client& client = **opened;
-  const auto caller = client.who_am_i().get();
+  const auto caller = client.access_api().who_am_i().get();
   if (!caller) return caller.error();
   client = client.with_project(caller->project);
   (*opened)->cluster_.project = caller->project;
@@ -379,7 +379,7 @@ Result<std::unique_ptr<CliClient>> CliClient::open(FoundCluster cluster, Duratio
 
 Result<std::string> CliClient::name_to_read(const std::string& name) const {
   if (name.empty() || !cluster_.project.empty()) return name;
-  auto found = resolve_name(name).get();
+  auto found = job_api().resolve_name(name).get();
   if (found && *found != name) complain("showing " + *found);
   return found;
 }
@@ -387,7 +387,7 @@ Result<std::string> CliClient::name_to_read(const std::string& name) const {
 Result<std::string> CliClient::role_to_list(const std::string& role,
                                             const std::string& name) const {
   if (name.empty()) return role;
-  const auto owned = project(name).get();
+  const auto owned = project_api().get(name).get();
   if (!owned) return owned.error();
   if (role.empty()) return owned->role;
   if (rules::is_role_within(role, owned->role)) return role;

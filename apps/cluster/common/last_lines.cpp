@@ -20,7 +20,7 @@ std::string failure_heading(const TaskInfo& task) {
 
 void print_failures(const Client& client, const std::string& name, std::FILE* to) {
   std::fflush(stdout);
-  const auto failures = client.failures(name).get();
+  const auto failures = client.job_api().failures(name).get();
   if (!failures) return;
   for (const FailedTask& failure : *failures) {
     std::string text = failure_heading(failure.task) + "\n";

@@ -11,7 +11,7 @@ namespace cluster::app {
 // Returns `sweep-1f0c9a3b.main.2.1 (input "3") failed 5m ago: exited with code 1`.
 std::string failure_heading(const TaskInfo&);
 
-// Prints the `Client::failures` of a task, job or service. This only adds to a command's result, so
+// Prints the `JobApi::failures` of a task, job or service. This only adds to a command's result, so
 // it prints nothing if the masters do not list them.
 void print_failures(const Client&, const std::string& name, std::FILE* to);
 

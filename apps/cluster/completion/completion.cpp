@@ -61,35 +61,37 @@ std::set<std::string> names_in_cluster(const Client& client, Names kind, const s
     case Names::contexts:
     case Names::files:
     case Names::directories: break;
-    case Names::services: add(client.services(), &ServiceInfo::name); break;
+    case Names::services: add(client.service_api().list(), &ServiceInfo::name); break;
     case Names::jobs:
-      if (const auto found = client.search_jobs({.ended_max = 1000}).get()) {
+      if (const auto found = client.job_api().search({.ended_max = 1000}).get()) {
         for (const JobInfo& one : found->jobs) names.insert({one.id, one.name});
       }
       break;
-    case Names::schedules: add(client.schedules(), &ScheduleInfo::name); break;
+    case Names::schedules: add(client.schedule_api().list(), &ScheduleInfo::name); break;
     case Names::tasks:
-      add(client.tasks({.ended_max = 100, .allow_missing = true}), &TaskInfo::id);
+      add(client.task_api().list({.ended_max = 100, .allow_missing = true}), &TaskInfo::id);
       break;
-    case Names::agents: add(client.agents(), id_of, &AgentInfo::hostname); break;
-    case Names::frameworks: add(client.frameworks(), id_of); break;
-    case Names::roles: add(client.roles(), &RoleInfo::name); break;
-    case Names::reservations: add(client.reservations(), &AgentReservation::name); break;
-    case Names::secrets: add(client.secrets(), &SecretInfo::name); break;
-    case Names::tokens: add(client.tokens(), &TokenInfo::id); break;
+    case Names::agents: add(client.agent_api().list(), id_of, &AgentInfo::hostname); break;
+    case Names::frameworks: add(client.framework_api().list(), id_of); break;
+    case Names::roles: add(client.role_api().list(), &RoleInfo::name); break;
+    case Names::reservations:
+      add(client.role_api().list_reservations(), &AgentReservation::name);
+      break;
+    case Names::secrets: add(client.secret_api().list(), &SecretInfo::name); break;
+    case Names::tokens: add(client.access_api().list_tokens(), &TokenInfo::id); break;
     case Names::volumes:
-      if (const auto list = client.volumes().get()) {
+      if (const auto list = client.volume_api().list().get()) {
         for (const VolumeInfo& volume : list->volumes) names.insert(volume.name);
       }
       break;
     case Names::stages:
       if (job.empty()) break;
-      if (const auto info = client.job(job).get()) {
+      if (const auto info = client.job_api().get(job).get()) {
         for (const StageInfo& stage : info->stages) names.insert(stage.name);
       }
       break;
     case Names::members:
-      if (const auto list = client.members().get()) {
+      if (const auto list = client.master_api().members().get()) {
         for (const MemberInfo& member : list->members)
           names.insert(std::to_string(member.id.value()));
       }

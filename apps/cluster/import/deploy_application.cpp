@@ -49,7 +49,7 @@ bool is_named_after_directory(const ApplicationSpec& spec) {
 }
 
 bool is_project_of_team(const Client& client, const std::string& name) {
-  const auto project = client.project(name).get();
+  const auto project = client.project_api().get(name).get();
   return project && !project->team.empty();
 }
 
@@ -58,7 +58,7 @@ int follow_application(const Client& client, const ApplicationSpec& spec,
   const WaitLimit limited(client, options.wait.limit);
   ApplicationOptions how = options.application;
   how.force = options.change.force;
-  auto events = limited.client().deploy_application(spec, how);
+  auto events = limited.client().application_api().deploy(spec, how);
   for (;;) {
     const auto event = events.next().get();
     if (!event && event.error().code == Errc::cancelled)

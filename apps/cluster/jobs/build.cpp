@@ -29,7 +29,7 @@ int cmd_build(BuildArguments options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   const auto show = [](const std::string& line) { std::fprintf(stderr, "%s\n", line.c_str()); };
-  const auto built = (*client)->build_image(options.build, {.on_output = show}).get();
+  const auto built = (*client)->image_api().build(options.build, {.on_output = show}).get();
   if (!built) return fail(built.error());
   std::printf("%s\n", (options.json ? record_to_json(*built, 2) : built->image).c_str());
   return 0;

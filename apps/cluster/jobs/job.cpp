@@ -93,12 +93,12 @@ int cmd_job(const ShowJobOptions& options) {
   const auto name = (*client)->name_to_read(options.job);
   if (!name) return fail(name.error());
   if (options.file) {
-    const auto spec = (*client)->job_spec(*name).get();
+    const auto spec = (*client)->job_api().spec(*name).get();
     if (!spec) return fail(spec.error());
     std::printf("%s", spec->to_toml().c_str());
     return 0;
   }
-  const auto job = (*client)->job(*name, {.tasks = options.json}).get();
+  const auto job = (*client)->job_api().get(*name, {.tasks = options.json}).get();
   if (!job) return fail(job.error());
   if (options.json) {
     std::printf("%s\n", to_json(*job).c_str());

@@ -56,8 +56,10 @@ void JobInput::work() {
       return stop("the task was lost, and its input cannot be sent again; stopping the job");
     }
     const TerminalSize size = has_terminal_ ? size_of_terminal() : TerminalSize{};
-    const auto session =
-        client_.with({.cancel = leaving_.get_token()}).attach(task, {.size = size}).get();
+    const auto session = client_.with({.cancel = leaving_.get_token()})
+                             .exec_api()
+                             .attach(task, {.size = size})
+                             .get();
     if (session) {
       was_connected = true;
       serve(*session, size);

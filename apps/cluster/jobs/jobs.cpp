@@ -36,7 +36,7 @@ int cmd_jobs(const ListJobsOptions& options) {
   filter.since = time_ago(options.since);
   if (!options.all && !options.json && !filter.limit && ::isatty(STDOUT_FILENO) != 0)
     filter.ended_max = ended_jobs_at_terminal;
-  const auto found = (*client)->search_jobs(filter).get();
+  const auto found = (*client)->job_api().search(filter).get();
   if (!found) return fail(found.error());
   print(list_of(found->jobs, wall_now()), options.json);
   std::fflush(stdout);

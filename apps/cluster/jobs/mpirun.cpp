@@ -146,7 +146,7 @@ Result<void> deliver_mpi_daemon(const std::string& task, const std::vector<std::
                   mpi_daemon_file);
   const auto deadline = std::chrono::steady_clock::now() + mpi_outage_max;
   while (true) {
-    const auto done = (*client)->exec(task, {"/bin/sh", "-c", script, "sh", line}).get();
+    const auto done = (*client)->exec_api().run(task, {"/bin/sh", "-c", script, "sh", line}).get();
     if (done && done->exit == TaskExit{}) return {};
     if (done) return Error{Errc::failed, fmt::format("in task {}: {}", task, done->error.view())};
     const Errc code = done.error().code;
@@ -163,7 +163,8 @@ Result<std::vector<JobTaskInfo>> await_mpi_members() {
   if (!client) return client.error();
   std::vector<JobTaskInfo> members;
   while (true) {
-    const auto job = (*client)->job(environment_variable("CLUSTER_JOB"), {.tasks = true}).get();
+    const auto job =
+        (*client)->job_api().get(environment_variable("CLUSTER_JOB"), {.tasks = true}).get();
     if (!job) return job.error();
     const std::string name = environment_variable("CLUSTER_STAGE");
     const auto stage = std::ranges::find(job->stages, name, &StageInfo::name);
@@ -173,7 +174,7 @@ Result<std::vector<JobTaskInfo>> await_mpi_members() {
     std::this_thread::sleep_for(mpi_poll_interval);
   }
   for (std::size_t rank = 1; rank < members.size();) {
-    const auto task = (*client)->task(members[rank].task).get();
+    const auto task = (*client)->task_api().get(members[rank].task).get();
     if (!task) return task.error();
     if (is_terminal(task->info.state)) {
       return Error{Errc::not_found,

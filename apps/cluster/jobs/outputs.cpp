@@ -24,7 +24,8 @@ int cmd_outputs(const OutputsArguments& options) {
   if (!client) return fail(client.error());
   const auto stages =
       (*client)
-          ->download_outputs(
+          ->job_api()
+          .download_outputs(
               options.job, options.directory,
               {.stage = options.stage, .allow_missing = true, .by_input = options.by_input})
           .get();

@@ -28,12 +28,12 @@ int report_pace(const PaceOptions& options, Op<JobHandle> change, const std::str
 }
 
 int cmd_hold_job(const Client& client, const PaceOptions& options) {
-  return report_pace(options, client.hold_job(options.job, options.change),
+  return report_pace(options, client.job_api().hold(options.job, options.change),
                      "is held; its running tasks continue");
 }
 
 int cmd_resume_job(const Client& client, const PaceOptions& options) {
-  return report_pace(options, client.resume_job(options.job, options.change), "continues");
+  return report_pace(options, client.job_api().resume(options.job, options.change), "continues");
 }
 
 int cmd_throttle_job(const Client& client, const PaceOptions& options) {
@@ -41,7 +41,8 @@ int cmd_throttle_job(const Client& client, const PaceOptions& options) {
       options.running_max == 0 ? "any number of tasks" : count_of(options.running_max, "task");
   const std::string stage = options.of.stage.empty() ? "each stage" : "stage " + options.of.stage;
   return report_pace(
-      options, client.throttle_job(options.job, options.running_max, options.of, options.change),
+      options,
+      client.job_api().throttle(options.job, options.running_max, options.of, options.change),
       "may run " + tasks + " of " + stage + " at a time");
 }
 

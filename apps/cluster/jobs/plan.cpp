@@ -40,15 +40,16 @@ int cmd_why(const WhyArguments& options) {
   if (!name) return fail(name.error());
   const auto answer =
       (*client)
-          ->why(*name, {.from = *name == options.name
-                                    ? options.from
-                                    : qualified_name(project_of_name(*name), options.from)})
+          ->job_api()
+          .why(*name, {.from = *name == options.name
+                                   ? options.from
+                                   : qualified_name(project_of_name(*name), options.from)})
           .get();
   if (!answer) return fail(answer.error());
   if (options.json) {
     Json json = parse_json(to_json(*answer));
     if (options.from.empty()) {
-      const auto failures = (*client)->failures(*name).get();
+      const auto failures = (*client)->job_api().failures(*name).get();
       if (failures && !failures->empty()) json["failures"] = parse_json(record_to_json(*failures));
     }
     std::puts(dump_json(json).c_str());
@@ -75,12 +76,12 @@ int cmd_plan(const PlanArguments& options) {
   if (!spec) return fail(spec.error());
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto answer =
-      options.file.empty()
-          ? (*client)->plan_drain(options.drain).get()
-          : (*client)
-                ->plan(*spec, {.drain = options.drain, .show_values = options.show_values})
-                .get();
+  auto answer = options.file.empty()
+                    ? (*client)->agent_api().plan_drain(options.drain).get()
+                    : (*client)
+                          ->job_api()
+                          .plan(*spec, {.drain = options.drain, .show_values = options.show_values})
+                          .get();
   if (!answer) return fail(answer.error());
   if (options.json) {
     std::printf("%s\n", to_json(*answer).c_str());

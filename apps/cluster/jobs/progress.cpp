@@ -36,7 +36,7 @@ Result<JobInfo> follow_job(const Client& client, const JobHandle& handle) {
   const auto say = [&](const std::string& text) {
     std::fprintf(stderr, "%s: %s\n", handle.id.c_str(), for_terminal(text).c_str());
   };
-  auto steps = client.watch_job(handle.id);
+  auto steps = client.job_api().watch(handle.id);
   JobInfo job;
   std::set<std::string> reasons;
   for (std::string said; !job.exit_code;) {

@@ -25,7 +25,7 @@ class WaitLimit {
 };
 
 // Prints on standard error the progress of a job, why it waits, and the last lines of its failures.
-// Returns what `Client::wait` yields.
+// Returns what `JobApi::wait` yields.
 Result<JobInfo> follow_job(const Client&, const JobHandle&);
 
 // Mentions --upload if the stage's program, which an agent has not found, is a local file.

@@ -12,10 +12,11 @@ namespace cluster::app {
 
 int remove_service(const Client& client, const std::string& name, bool waits, bool as_json,
                    const ChangeOptions& change) {
-  const auto removal = client.remove_service(name, change).get();
+  const auto removal = client.service_api().remove(name, change).get();
   if (!removal) return fail(with_project_hint(client, name, removal.error()));
   if (waits) {
-    if (const auto gone = client.wait(*removal).get(); !gone) return fail(gone.error());
+    if (const auto gone = client.service_api().wait(*removal).get(); !gone)
+      return fail(gone.error());
   }
   if (as_json) {
     std::printf("%s\n", record_to_json(*removal, 2).c_str());
@@ -29,7 +30,7 @@ int remove_service(const Client& client, const std::string& name, bool waits, bo
 namespace {
 
 void announce_cleanup(const Client& client, const std::string& id) {
-  const auto job = client.job(id).get();
+  const auto job = client.job_api().get(id).get();
   if (!job || job->kind != JobKind::batch || !job->spec || is_terminal(job->state)) return;
   std::string names;
   for (std::size_t i = 0; i < job->stages.size(); ++i) {
@@ -41,23 +42,24 @@ void announce_cleanup(const Client& client, const std::string& id) {
            "` ends that too");
 }
 
-int stop_job_with(decltype(&Client::stop_job) stop, const Client& client, const std::string& name,
-                  bool waits, bool as_json, const ChangeOptions& change) {
+int stop_job_with(decltype(&Client::JobApi::stop) stop, const Client& client,
+                  const std::string& name, bool waits, bool as_json, const ChangeOptions& change) {
   // With a key, the name may have meant another job than it does now.
   Result<std::vector<JobInfo>> jobs = std::vector<JobInfo>();
-  if (change.idempotency_key.empty()) jobs = client.find_jobs(name).get();
+  if (change.idempotency_key.empty()) jobs = client.job_api().find(name).get();
   if (!jobs) return fail(jobs.error());
   const bool has_ended = !jobs->empty() && std::ranges::all_of(*jobs, [](const JobInfo& job) {
     return is_terminal(job.state);
   });
-  const auto job = has_ended && !change.expected_revision ? JobHandle{jobs->back().id}
-                                                          : (client.*stop)(name, change).get();
+  const auto job = has_ended && !change.expected_revision
+                       ? JobHandle{jobs->back().id}
+                       : (client.job_api().*stop)(name, change).get();
   if (!job) return fail(job.error());
   const auto has_stages = [](const JobInfo& one) { return one.stages.size() > 1; };
   if (!has_ended && std::ranges::any_of(*jobs, has_stages)) announce_cleanup(client, job->id);
   int code = 0;
   if (waits && !has_ended) {
-    const auto ended = client.wait(*job).get();
+    const auto ended = client.job_api().wait(*job).get();
     if (!ended) return fail(ended.error());
     for (const StageInfo& stage : ended->stages) {
       if (ended->state != JobState::failed || stage.counts.failed == 0) continue;
@@ -80,12 +82,12 @@ int stop_job_with(decltype(&Client::stop_job) stop, const Client& client, const 
 
 int stop_job(const Client& client, const std::string& name, bool waits, bool as_json,
              const ChangeOptions& change) {
-  return stop_job_with(&Client::stop_job, client, name, waits, as_json, change);
+  return stop_job_with(&Client::JobApi::stop, client, name, waits, as_json, change);
 }
 
 int abort_job(const Client& client, const std::string& name, bool waits, bool as_json,
               const ChangeOptions& change) {
-  return stop_job_with(&Client::abort_job, client, name, waits, as_json, change);
+  return stop_job_with(&Client::JobApi::abort, client, name, waits, as_json, change);
 }
 
 void add_removal(CliCommand kind, const std::string& help, const std::string& examples,

@@ -44,7 +44,7 @@ int cmd_result(const ResultOptions& options) {
   const auto name = (*client)->name_to_read(options.job);
   if (!name) return fail(name.error());
   const auto found =
-      (*client)->results(*name, {.stage = options.stage, .allow_missing = true}).get();
+      (*client)->job_api().results(*name, {.stage = options.stage, .allow_missing = true}).get();
   if (!found) return fail(found.error());
   if (found->results.empty() && !options.json) {
     return fail(Error{Errc::not_found, "no task of " + found->job +

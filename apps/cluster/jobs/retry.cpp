@@ -95,12 +95,12 @@ Result<JobHandle> retry_if_needed(const Client& client, const RetryOptions& opti
                         rerun.indexes.empty() && !rerun.spec && rerun.uploads.empty() &&
                         rerun.resources.empty() && !options.change.expected_revision;
   if (options.followers && is_plain) {
-    const auto jobs = client.find_jobs(options.job).get();
+    const auto jobs = client.job_api().find(options.job).get();
     if (!jobs) return jobs.error();
     const JobInfo& job = jobs->back();
     if (job.state == JobState::active || job.state == JobState::succeeded) return JobHandle{job.id};
   }
-  return client.rerun_job(options.job, rerun, options.change).get();
+  return client.job_api().rerun(options.job, rerun, options.change).get();
 }
 
 // The default of a parameter must not replace the value that the job was given.
@@ -130,7 +130,7 @@ Result<void> check_kept_parameters(const JobSpec& stored, const JobSpec& file,
 
 // A file also replaces what `retry --mem` and `jobs throttle` have set.
 void note_changed_sizes(const Client& client, const JobInfo& before) {
-  const auto now = client.job(before.id).get();
+  const auto now = client.job_api().get(before.id).get();
   if (!now || !now->spec || !before.spec || now->stages.size() != before.stages.size()) return;
   for (std::size_t i = 0; i < now->spec->stages.size(); ++i) {
     const StageSpec &was = before.spec->stages[i], &is = now->spec->stages[i];
@@ -146,14 +146,14 @@ void note_changed_sizes(const Client& client, const JobInfo& before) {
 }
 
 void offer_followers(const Client& client, const JobHandle& job) {
-  const auto skipped = client.skipped_followers(job.id).get();
+  const auto skipped = client.job_api().skipped_followers(job.id).get();
   if (!skipped || skipped->empty()) return;
   complain("`cluster retry " + shell_word(job.id) + " --followers` also revives " +
            count_of(skipped->size(), "skipped job") + " after it");
 }
 
 int revive_followers(const Client& client, const JobHandle& job) {
-  const auto followers = client.retry_followers(job.id).get();
+  const auto followers = client.job_api().retry_followers(job.id).get();
   if (!followers) return fail(followers.error());
   if (followers->empty()) complain("no skipped job can run after " + job.id);
   int code = 0;
@@ -170,7 +170,7 @@ int cmd_retry(const RetryOptions& options) {
   if (!rerun) return fail(rerun.error());
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto before = (*client)->job(options.job).get();
+  const auto before = (*client)->job_api().get(options.job).get();
   // A repetition has its first result, even if the name no longer finds the job.
   const bool may_go_on = before || (!options.change.idempotency_key.empty() &&
                                     (!rerun->spec || before.error().code == Errc::not_found));

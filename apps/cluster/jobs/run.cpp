@@ -168,7 +168,8 @@ void explain(const Client& client, const JobInfo& job) {
   const JobFailure result = job.cause.value_or(JobFailure());
   const bool is_one_task = job.stages.front().tasks.size() == 1 && job.state != JobState::stopped;
   if (is_one_task && result.reason == "memory_limit") {
-    const auto stored = client.job(job.id).get();  // The leader may have chosen the amount.
+    const auto stored =
+        client.job_api().get(job.id).get();  // The leader may have chosen the amount.
     if (!stored || !stored->spec) return complain(result.message);
     const StageSpec& stage = stored->spec->stages.front();
     const Scalar mem_max = Scalar::from_double(stage.settings.mem_max);
@@ -191,7 +192,7 @@ int schedule_command(const RunOptions& options, const JobSpec& job) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   // Different commands often begin with the same program.
-  if (options.name.empty() && (*client)->schedule(job.name).get()) {
+  if (options.name.empty() && (*client)->schedule_api().get(job.name).get()) {
     return fail(Error{
         Errc::already_exists,
         fmt::format(
@@ -208,7 +209,7 @@ int detach_command(const RunOptions& options, const JobSpec& job) {
   }
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto submitted = (*client)->submit(job).get();
+  const auto submitted = (*client)->job_api().submit(job).get();
   return submitted ? report_job(**client, *submitted, WaitOption(), false)
                    : fail(submitted.error());
 }
@@ -221,7 +222,7 @@ int run_command_job(const RunOptions& options, Result<JobSpec> job) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   job->stages.front().settings.await_reader = true;
-  const auto submitted = (*client)->submit(*job).get();
+  const auto submitted = (*client)->job_api().submit(*job).get();
   if (!submitted) return fail(submitted.error());
 
   RunSession session(**client, signals, *submitted, job->stages.front());

@@ -27,22 +27,23 @@ RunSession::RunSession(const Client& client, SignalWait& signals, JobHandle job,
     : client_(client),
       signals_(signals),
       job_(std::move(job)),
-      events_(client.logs(job_.id, {.follow = true,
-                                    .all_attempts = true,
-                                    .stage = stage.name,
-                                    .agent_timeout = agent_patience,
-                                    .lossless = true})),
+      events_(client.task_api().logs(job_.id, {.follow = true,
+                                               .all_attempts = true,
+                                               .stage = stage.name,
+                                               .agent_timeout = agent_patience,
+                                               .lossless = true})),
       printer_(stage.instances > 1 ? LogPrinter::Prefix::index : LogPrinter::Prefix::none, false,
                stderr) {
   const StandardInput input = stage.settings.standard_input;
   if (input != StandardInput::client && input != StandardInput::terminal) return;
-  input_ = std::make_unique<JobInput>(client, input == StandardInput::terminal,
-                                      [this] { check_stopped(client_.stop_job(job_.id).get()); });
+  input_ = std::make_unique<JobInput>(client, input == StandardInput::terminal, [this] {
+    check_stopped(client_.job_api().stop(job_.id).get());
+  });
 }
 
 std::optional<Result<JobInfo>> RunSession::follow() {
   using Clock = std::chrono::steady_clock;
-  Op<JobInfo> end = with_wakeup(client_.wait(job_), signals_);
+  Op<JobInfo> end = with_wakeup(client_.job_api().wait(job_), signals_);
   auto next = with_wakeup(events_.next(), signals_);
   for (bool is_reading = true; is_reading || !end.is_done();) {
     const bool is_hurried = signal_ != 0 && end.is_done();
@@ -85,13 +86,13 @@ bool RunSession::on_event(const Result<std::optional<LogEvent>>& next) {
   }
   // Without a reader (`cluster run -- yes | head`), the job would fill its agent's disk for
   // nothing.
-  if (output_error_ != 0) stopping_ = with_wakeup(client_.stop_job(job_.id), signals_);
+  if (output_error_ != 0) stopping_ = with_wakeup(client_.job_api().stop(job_.id), signals_);
   return output_error_ == 0;
 }
 
 void RunSession::on_signal(int signal) {
   signal_ = signal;
-  stopping_ = with_wakeup(client_.stop_job(job_.id), signals_);
+  stopping_ = with_wakeup(client_.job_api().stop(job_.id), signals_);
   if (input_) input_->close();
   complain("stopping the job; once more to leave at once");
 }

@@ -38,7 +38,7 @@ struct TestScheduleOptions {
 int cmd_schedules(const SchedulesOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto schedules = (*client)->schedules().get();
+  auto schedules = (*client)->schedule_api().list().get();
   if (!schedules) return fail(schedules.error());
   print(list_of(*schedules, wall_now()), options.json);
   return 0;
@@ -59,17 +59,17 @@ int report_schedule(const Result<ScheduleInfo>& schedule, const std::string& tex
 }
 
 int cmd_pause_schedule(const Client& client, const SchedulesOptions& options) {
-  return report_schedule(client.pause_schedule(options.name, options.change).get(),
+  return report_schedule(client.schedule_api().pause(options.name, options.change).get(),
                          "paused " + options.name, options.json);
 }
 
 int cmd_resume_schedule(const Client& client, const SchedulesOptions& options) {
-  return report_schedule(client.resume_schedule(options.name, options.change).get(),
+  return report_schedule(client.schedule_api().resume(options.name, options.change).get(),
                          "resumed " + options.name, options.json);
 }
 
 int cmd_run_schedule(const Client& client, const SchedulesOptions& options) {
-  const auto run = client.run_schedule(options.name, options.change).get();
+  const auto run = client.schedule_api().run(options.name, options.change).get();
   if (!run) return fail(run.error());
   if (options.json || options.wait) return report_job(client, *run, options.wait, options.json);
   std::printf("started a run of %s\n", options.name.c_str());
@@ -77,7 +77,7 @@ int cmd_run_schedule(const Client& client, const SchedulesOptions& options) {
 }
 
 int cmd_remove_schedule(const Client& client, const SchedulesOptions& options) {
-  const auto removed = client.remove_schedule(options.name, options.change).get();
+  const auto removed = client.schedule_api().remove(options.name, options.change).get();
   if (!removed) return fail(removed.error());
   if (options.json) {
     print_json({{"removed", options.name}});
@@ -190,9 +190,9 @@ int submit_schedule(const Client& client, const JobSpec& spec, WaitOption wait, 
                                   "schedules run {}` starts a run now",
                                   name, name)});
   }
-  const auto before = client.schedule(name).get();
+  const auto before = client.schedule_api().get(name).get();
   if (!before && before.error().code == Errc::no_leader) return fail(before.error());
-  const auto now = client.set_schedule(spec, change).get();
+  const auto now = client.schedule_api().set(spec, change).get();
   if (const int code = report_schedule(now, name, as_json); code != 0) return code;
   if (before)
     complain(before->spec == now->spec ? name + " is unchanged" : replacement_text(*before));
@@ -216,7 +216,7 @@ void add_schedules(CliCommand program) {
       });
   add_show(schedules, {.noun = "schedule", .keys = {"name"}, .is_in_project = true},
            [](const Client& client, const std::string&) {
-             return json_of_list(client.schedules().get());
+             return json_of_list(client.schedule_api().list().get());
            });
   add_schedule_change(schedules, options, "pause", "Pause a schedule", cmd_pause_schedule);
   add_schedule_change(schedules, options, "resume", "Resume a schedule; missed runs are skipped",

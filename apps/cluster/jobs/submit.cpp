@@ -78,7 +78,7 @@ int cmd_submit(SubmitOptions options) {
   if (!job->schedule.times.empty())
     return submit_schedule(**client, *job, options.wait, options.json, options.change);
   job->service_settings = {};  // Only `cluster deploy` uses them.
-  const auto submitted = (*client)->submit(*job, options.change).get();
+  const auto submitted = (*client)->job_api().submit(*job, options.change).get();
   if (!submitted) return fail(submitted.error());
   if (job->kind == JobKind::service) {
     complain(

@@ -25,10 +25,10 @@ struct WaitForJobsOptions {
 Result<JobHandle> job_to_await(const CliClient& client, const std::string& given) {
   const auto name = client.name_to_read(given);
   if (!name) return name.error();
-  const auto found = client.search_jobs({.name = *name, .ended_max = 1}).get();
+  const auto found = client.job_api().search({.name = *name, .ended_max = 1}).get();
   if (!found) return found.error();
   Result<std::vector<JobInfo>> jobs = found->jobs;
-  if (jobs->empty()) jobs = client.find_jobs(*name).get();  // Its error names a similar job.
+  if (jobs->empty()) jobs = client.job_api().find(*name).get();  // Its error names a similar job.
   if (!jobs) return jobs.error();
   const auto has_ended = [](const JobInfo& job) { return is_terminal(job.state); };
   if (!std::ranges::all_of(*jobs, has_ended)) std::erase_if(*jobs, has_ended);

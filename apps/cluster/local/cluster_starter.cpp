@@ -122,7 +122,7 @@ Result<std::vector<LocalDaemon*>> ClusterStarter::outdated_daemons() const {
       if (is_outdated(master.version)) endpoints.push_back(master.endpoint);
     }
   }
-  if (const auto agents = (*client)->agents().get()) {
+  if (const auto agents = (*client)->agent_api().list().get()) {
     for (const AgentInfo& agent : *agents) {
       if (agent.is_connected && is_outdated(agent.version)) endpoints.push_back(agent.endpoint);
     }
@@ -163,7 +163,8 @@ Result<std::unique_ptr<CliClient>> ClusterStarter::open_client() const {
 }
 
 Result<std::vector<MasterInfo>> ClusterStarter::ask_masters(CliClient& client) const {
-  return client.masters({.response_timeout = answer_max, .endpoints = cluster_.master_endpoints()})
+  return client.master_api()
+      .list({.response_timeout = answer_max, .endpoints = cluster_.master_endpoints()})
       .get();
 }
 
@@ -201,7 +202,7 @@ Result<void> ClusterStarter::wait_for_leader(CliClient& client) {
     const auto leader = std::ranges::find_if(*masters, &MasterInfo::is_leader);
     if (leader != masters->end() && wants_first_to_lead(leader->id)) {
       // It may refuse while the first master is not ready yet.
-      static_cast<void>(client.transfer_leadership(first_master()).get());
+      static_cast<void>(client.master_api().transfer_leadership(first_master()).get());
       continue;
     }
     if (leader != masters->end()) {
@@ -232,7 +233,7 @@ Result<void> ClusterStarter::tell_leader(CliClient& client, const LeaderNews& ne
   for (const Peer& peer : news.moved) edits.push_back({peer.id, peer.endpoint});
   if (!edits.empty()) {
     auto change = [&]() -> Result<void> {
-      auto changed = client.change_members({.move = edits}).get();
+      auto changed = client.master_api().change_members({.move = edits}).get();
       return changed ? Result<void>() : Result<void>(std::move(changed).error());
     };
     if (auto done = ask_until_done(change, "the masters' new ports"); !done) return done;
@@ -242,14 +243,14 @@ Result<void> ClusterStarter::tell_leader(CliClient& client, const LeaderNews& ne
 
 Result<void> ClusterStarter::give_up_other_agents(CliClient& client) {
   auto give_up_agents = [&]() -> Result<void> {
-    auto known = client.agents().get();
+    auto known = client.agent_api().list().get();
     if (!known) return std::move(known).error();
     for (const AgentInfo& row : *known) {
       const bool is_own =
           std::any_of(cluster_.agents.begin(), cluster_.agents.end(),
                       [&](const LocalDaemon& agent) { return agent.endpoint == row.endpoint; });
       if (is_own || row.state == AgentPresence::gone) continue;
-      auto done = client.remove_agent(row.id.value(), {.force = true}).get();
+      auto done = client.agent_api().remove(row.id.value(), {.force = true}).get();
       if (!done) return std::move(done).error();
     }
     return {};
@@ -288,7 +289,7 @@ Result<void> ClusterStarter::wait_for_agents(CliClient& client) {
   say("waiting for " + count_of(cluster_.agents.size(), "agent"));
   std::size_t said = 0;
   while (true) {
-    auto rows = client.agents().get();
+    auto rows = client.agent_api().list().get();
     std::vector<std::string> missing;
     std::vector<std::string> gone;
     for (const LocalDaemon& agent : cluster_.agents) {
@@ -342,7 +343,7 @@ std::string ClusterStarter::reasons_of_masters() const {
     const auto node =
         CliClient::open(cluster_at(cluster_.directory_of(master)), answer_max, /*is_quiet=*/true);
     if (!node) continue;
-    const auto status = (*node)->node_status().get();
+    const auto status = (*node)->monitoring_api().node_status().get();
     if (!status || status->reason.empty()) continue;
     text += "\n  " + master.name + ": " + status->reason;
   }

@@ -23,7 +23,7 @@ bool switch_dependent_services(const LocalCluster& cluster, bool stops, Duration
                       std::chrono::seconds(5), /*is_quiet=*/true);
   if (!client) return false;
   const Client limited = (*client)->with({.timeout = timeout});
-  const auto projects = limited.projects().get();
+  const auto projects = limited.project_api().list().get();
   if (!projects) return false;
   std::vector<std::pair<std::string, Op<ProjectTransition>>> calls;
   const ProjectTransitionOptions how{.shutdown = true};
@@ -32,8 +32,8 @@ bool switch_dependent_services(const LocalCluster& cluster, bool stops, Duration
     if (name == default_project || project.state != ProjectState::active || project.services == 0)
       continue;
     if (stops && !std::ofstream(shutdown_file(cluster))) return false;
-    calls.emplace_back(name,
-                       stops ? limited.stop_project(name, how) : limited.start_project(name, how));
+    calls.emplace_back(name, stops ? limited.project_api().stop(name, how)
+                                   : limited.project_api().start(name, how));
   }
   bool is_complete = true;
   for (auto& [name, call] : calls) {

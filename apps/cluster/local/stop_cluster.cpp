@@ -38,7 +38,7 @@ void stop_agents(const LocalCluster& cluster, Duration timeout, Stopped& stopped
   for (std::size_t i = 0; i < agents.size(); ++i) {
     // An agent that was just started does not listen yet.
     while (client && is_alive(agents[i]) && Clock::now() < until) {
-      auto asked = (*client)->stop_agent(to_string(endpoints[i]), {.kill_tasks = true}).get();
+      auto asked = (*client)->agent_api().stop(to_string(endpoints[i]), {.kill_tasks = true}).get();
       if (asked || asked.error().code == Errc::timed_out) break;
       wait_for_end({agents[i]}, Clock::now() + std::chrono::milliseconds(50));
     }

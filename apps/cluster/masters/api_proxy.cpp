@@ -76,7 +76,7 @@ std::string context_key_of(const FoundCluster& cluster) {
 
 // Containers may share the home directory, so the key has the network namespace.
 Result<std::string> proxy_key_of(const CliClient& client) {
-  const auto caller = client.who_am_i().get();
+  const auto caller = client.access_api().who_am_i().get();
   if (!caller) return caller.error();
   const FoundCluster& cluster = client.found();
   std::error_code ignored;

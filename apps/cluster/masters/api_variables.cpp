@@ -57,10 +57,12 @@ std::map<std::string, std::string> api_variables(const OptionalApiInfo& api,
 
 Result<void> add_aws_keys(const Client& client, std::map<std::string, std::string>& variables) {
   const auto key =
-      client.create_token({.lifetime = shell_key_lifetime, .description = "apis env ecs"}).get();
+      client.access_api()
+          .create_token({.lifetime = shell_key_lifetime, .description = "apis env ecs"})
+          .get();
   if (!key) return key.error();
   if (key->aws_access_key_id.empty()) {
-    static_cast<void>(client.remove_token(key->id).get());
+    static_cast<void>(client.access_api().remove_token(key->id).get());
     return Error{Errc::unsupported, "keys for ECS need masters with --secrets-key FILE"};
   }
   variables["AWS_ACCESS_KEY_ID"] = key->aws_access_key_id;
@@ -125,7 +127,7 @@ int cmd_api_environment(const ApiEnvironmentCommand& options) {
   if (!client) return fail(client.error());
   if (options.name == "mesos") return print_mesos_environment(**client, options);
   const FoundCluster& cluster = (*client)->found();
-  const auto apis = (*client)->apis().get();
+  const auto apis = (*client)->master_api().list_apis().get();
   if (!apis) return fail(apis.error());
   std::map<std::string, std::string> variables;
   for (const OptionalApiInfo& api : *apis) {

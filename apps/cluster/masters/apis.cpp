@@ -32,7 +32,7 @@ void report_api_problems(const OptionalApiInfo& api) {
 }
 
 int list_apis(const CliClient& client, const ApiArguments& options) {
-  const auto apis = client.apis().get();
+  const auto apis = client.master_api().list_apis().get();
   if (!apis) return fail(apis.error());
   if (options.json) {
     std::puts(record_to_json(*apis, 2).c_str());
@@ -63,14 +63,15 @@ int print_api(const Result<OptionalApiInfo>& api, bool json) {
 }
 
 int enable_api(const CliClient& client, const ApiArguments& options) {
-  const int code = print_api(client.enable_api(options.name, options.settings).get(), options.json);
+  const int code =
+      print_api(client.master_api().enable_api(options.name, options.settings).get(), options.json);
   if (code == 0 && !options.json && !client.found().context.empty())
     std::puts("# Every user gets all variables, with their certificate, from: cluster apis env");
   return code;
 }
 
 int disable_api(const CliClient& client, const ApiArguments& options) {
-  return print_api(client.disable_api(options.name).get(), options.json);
+  return print_api(client.master_api().disable_api(options.name).get(), options.json);
 }
 
 }  // namespace
@@ -90,7 +91,7 @@ void add_apis(CliCommand program) {
   const CliCommand apis = program.add_kind(
       "apis", "List the APIs for clients of Docker, ECS and DC/OS", run(list_apis), describe);
   add_show(apis, {.noun = "API", .keys = {"name"}}, [](const Client& client, const std::string&) {
-    return json_of_list(client.apis().get());
+    return json_of_list(client.master_api().list_apis().get());
   });
   const CliCommand enable = apis.add(
       "enable", "Serve an API, and print the variables that its clients need", run(enable_api));

@@ -23,7 +23,7 @@ Result<MasterBackup> make_backup(const MasterBackupCommand& options) {
   if (!options.stopped.empty()) return back_up_stopped_master(options.stopped, options.file);
   const auto client = CliClient::open(options.client);
   if (!client) return client.error();
-  auto backup = (*client)->back_up_masters(options.file).get();
+  auto backup = (*client)->backup_api().create(options.file).get();
   // A master does not name the keys if it lags.
   if (backup && !backup->secrets_keys) backup->secrets_keys = secrets_keys_in_backup(options.file);
   return backup;

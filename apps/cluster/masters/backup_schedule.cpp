@@ -56,18 +56,19 @@ int print_backup_schedule(const Result<BackupSchedule>& schedule, bool json) {
 }
 
 int show_backup_schedule(const Client& client, const BackupScheduleArguments& options) {
-  return print_backup_schedule(client.backup_schedule().get(), options.json);
+  return print_backup_schedule(client.backup_api().get_schedule().get(), options.json);
 }
 
 int set_backup_schedule(const Client& client, const BackupScheduleArguments& options) {
-  auto schedule = client.set_backup_schedule(options.place, options.settings, options.change).get();
+  auto schedule =
+      client.backup_api().set_schedule(options.place, options.settings, options.change).get();
   if (schedule && options.wait)
-    schedule = client.with({.timeout = options.wait.limit}).wait(*schedule).get();
+    schedule = client.with({.timeout = options.wait.limit}).backup_api().wait(*schedule).get();
   return print_backup_schedule(schedule, options.json);
 }
 
 int remove_backup_schedule(const Client& client, const BackupScheduleArguments& options) {
-  if (const auto done = client.remove_backup_schedule(options.change).get(); !done)
+  if (const auto done = client.backup_api().remove_schedule(options.change).get(); !done)
     return fail(done.error());
   if (options.json) print_json({{"removed", "backup-schedule"}});
   return 0;

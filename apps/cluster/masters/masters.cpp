@@ -52,7 +52,7 @@ int cmd_masters(const ListOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   const auto timeout = std::min<Duration>(options.client.timeout, master_response_max);
-  const auto masters = (*client)->masters({.response_timeout = timeout}).get();
+  const auto masters = (*client)->master_api().list({.response_timeout = timeout}).get();
   if (!masters) return fail(masters.error());
   print(master_list(*masters), options.json);
   const bool any = std::ranges::any_of(*masters, &MasterInfo::is_up);
@@ -69,7 +69,8 @@ void add_masters(CliCommand program) {
       program, "masters", "List masters: which one leads, and how far each log is", cmd_masters);
   add_show(masters, {.noun = "master", .keys = {"id", "endpoint"}},
            [](const Client& client, const std::string&) -> Result<std::string> {
-             const auto all = client.masters({.response_timeout = master_response_max}).get();
+             const auto all =
+                 client.master_api().list({.response_timeout = master_response_max}).get();
              if (!all) return all.error();
              return master_list(*all).json();
            });

@@ -86,23 +86,23 @@ Listing member_list(const MembershipInfo& answer) {
 
 // Says why it waits, if a learner has not caught up.
 Result<MembershipInfo> change_or_wait(const Client& client, MemberChange change, Duration wait) {
-  auto changed = client.change_members(change).get();
+  auto changed = client.master_api().change_members(change).get();
   if (changed || wait == Duration::zero() || changed.error().outcome == Outcome::maybe)
     return changed;
   if (changed.error().code != Errc::invalid_argument && changed.error().code != Errc::overloaded)
     return changed;
   complain(fmt::format("waiting at most {}: {}", to_text(wait), changed.error().context));
   change.catch_up_timeout = wait;
-  return client.change_members(change).get();
+  return client.master_api().change_members(change).get();
 }
 
 // Waits as long as an election usually takes, because only a leader has current data.
 Result<MembershipInfo> current_members(const Client& client) {
   const auto end = std::chrono::steady_clock::now() + election_wait_max;
-  auto answer = client.members().get();
+  auto answer = client.master_api().members().get();
   while (answer && !answer->leader && std::chrono::steady_clock::now() < end) {
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    answer = client.members().get();
+    answer = client.master_api().members().get();
   }
   if (answer && !answer->leader)
     complain("there is no leader: the data about other members is old");
@@ -123,7 +123,8 @@ int cmd_add_member(const AddMemberOptions& options) {
   if (!endpoint) return fail(endpoint.error());
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto member = (*client)->add_member(*endpoint, {.is_witness = options.witness}).get();
+  const auto member =
+      (*client)->master_api().add_member(*endpoint, {.is_witness = options.witness}).get();
   if (!member) return fail(member.error());
   const MemberRole role = member->role;
   const std::string& token = member->join_token;
@@ -138,7 +139,7 @@ int cmd_add_member(const AddMemberOptions& options) {
   const FoundCluster& found = (*client)->found();
   const bool has_tls = found.gate || !std::holds_alternative<Insecure>(found.security);
   const std::uint64_t id = member->id.value();
-  if (!options.witness && has_tls && (*client)->authority().get()) {
+  if (!options.witness && has_tls && (*client)->authority_api().get().get()) {
     complain(
         fmt::format("this cluster issues its own certificates. Unless you have one for member {0}, "
                     "run `cluster members remove {0}`, and then `cluster join --as master` with a "
@@ -179,7 +180,7 @@ int cmd_change_members(const ChangeMembersOptions& options) {
   if (!options.remove.empty()) {
     std::printf("removed: %s. You can stop the process and delete its directory.\n",
                 ids_text(options.remove).c_str());
-    if ((*client)->with({.timeout = std::chrono::seconds(1)}).authority().get()) {
+    if ((*client)->with({.timeout = std::chrono::seconds(1)}).authority_api().get().get()) {
       complain(
           fmt::format("that directory may have the volumes of an agent; if the machine is lost, "
                       "`cluster replace-machine {}` restores them and removes the agent",
@@ -197,7 +198,7 @@ int cmd_change_members(const ChangeMembersOptions& options) {
 int cmd_transfer(const TransferOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto done = (*client)->transfer_leadership(NodeId(options.to)).get();
+  const auto done = (*client)->master_api().transfer_leadership(NodeId(options.to)).get();
   if (!done) return fail(done.error());
   if (options.json) {
     print_json({{"leader", options.to}});

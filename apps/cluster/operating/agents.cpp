@@ -56,19 +56,20 @@ AgentLabelChange label_change_of(const ChangeAgentOptions& options) {
 Op<AgentInfo> start_agent_change(const Client& client, const ChangeAgentOptions& options) {
   switch (options.action) {
     case AgentAction::drain:
-      return client.drain_agent_within(options.agent, options.site.deadline, options.change);
-    case AgentAction::deactivate: return client.deactivate_agent(options.agent, options.change);
-    case AgentAction::reactivate: return client.activate_agent(options.agent, options.change);
-    case AgentAction::gone: return client.remove_agent(options.agent, options.change);
+      return client.agent_api().drain_within(options.agent, options.site.deadline, options.change);
+    case AgentAction::deactivate:
+      return client.agent_api().deactivate(options.agent, options.change);
+    case AgentAction::reactivate: return client.agent_api().activate(options.agent, options.change);
+    case AgentAction::gone: return client.agent_api().remove(options.agent, options.change);
     case AgentAction::label:
-      return client.label_agent(options.agent, label_change_of(options), options.change);
+      return client.agent_api().label(options.agent, label_change_of(options), options.change);
     case AgentAction::maintain: break;
   }
-  if (options.cancel) return client.cancel_maintenance(options.agent, options.change);
+  if (options.cancel) return client.agent_api().cancel_maintenance(options.agent, options.change);
   const WallTime begins = wall_now() + std::chrono::ceil<WallTime::duration>(options.begins_in);
   const WallTime ends = begins + std::chrono::ceil<WallTime::duration>(options.lasts);
-  return client.schedule_maintenance(options.agent, {.begins = begins, .ends = ends},
-                                     options.change);
+  return client.agent_api().schedule_maintenance(options.agent, {.begins = begins, .ends = ends},
+                                                 options.change);
 }
 
 int print_agent(const AgentInfo& agent, bool json) {
@@ -103,7 +104,7 @@ void warn_of_remaining_data(const Result<DrainStatus>& status) {
 }
 
 void announce_agent_removal(const Client& client, const std::string& name) {
-  const auto status = client.drain_status(name).get();
+  const auto status = client.agent_api().drain_status(name).get();
   warn_of_remaining_data(status);
   if (!status) return;
   const AgentInfo& agent = status->agent;
@@ -116,9 +117,9 @@ void announce_agent_removal(const Client& client, const std::string& name) {
 // stay.
 Result<DrainStatus> await_drain(const Client& client, const std::string& agent, Duration timeout,
                                 const ChangeAgentOptions& options) {
-  auto drained = client.with({.timeout = timeout}).wait_until_drained(agent).get();
+  auto drained = client.with({.timeout = timeout}).agent_api().wait_until_drained(agent).get();
   if (drained || drained.error().code != Errc::failed || !options.site.keep_volumes) return drained;
-  auto status = client.drain_status(agent).get();
+  auto status = client.agent_api().drain_status(agent).get();
   if (status && status->agent.mode == AgentMode::drained && !status->job_files.empty())
     return status;
   return drained;
@@ -133,7 +134,7 @@ int report_drain(const Client& client, const std::string& agent,
     if (drained) return print_agent(drained->agent, options.json);
     if (drained.error().code != Errc::timed_out) return fail(drained.error());
   }
-  const auto status = client.drain_status(agent).get();
+  const auto status = client.agent_api().drain_status(agent).get();
   if (!status) return fail(status.error());
   warn_of_remaining_data(status);
   if (waits && !status->moving_service.empty()) {
@@ -165,12 +166,12 @@ int report_drain(const Client& client, const std::string& agent,
 }
 
 void warn_of_staying_volumes(const Client& client, const std::string& agent) {
-  const auto all = client.volume_protection().get();
+  const auto all = client.volume_api().protection().get();
   if (!all) return;
   for (const VolumeProtection& volume : all->volumes) {
     if (volume.agent != agent || (volume.service.empty() && volume.needed_by.empty())) continue;
     if (!volume.service.empty()) {
-      const auto spec = client.service_spec(volume.service).get();
+      const auto spec = client.service_api().spec(volume.service).get();
       if (!spec || spec->service_settings.volume_moves) continue;
     }
     return complain(
@@ -189,8 +190,8 @@ int change_agents_by_attribute(const Client& client, const ChangeAgentOptions& o
     return fail({Errc::invalid_argument, "reactivating by attribute takes no --idempotency-key"});
   DrainAgentsOptions site = options.site;
   site.idempotency_key = options.change.idempotency_key;
-  auto agents = drains ? client.drain_agents(options.agent, site).get()
-                       : client.activate_agents(options.agent).get();
+  auto agents = drains ? client.agent_api().drain_matching(options.agent, site).get()
+                       : client.agent_api().activate_matching(options.agent).get();
   if (!agents) return fail(agents.error());
   const auto until = std::chrono::steady_clock::now() + options.wait;
   for (AgentInfo& agent : *agents) {
@@ -198,7 +199,7 @@ int change_agents_by_attribute(const Client& client, const ChangeAgentOptions& o
     const auto left = std::chrono::ceil<Duration>(until - std::chrono::steady_clock::now());
     const auto status = await_drain(client, agent.id.value(), std::max(left, Duration(1)), options);
     if (!status && status.error().code == Errc::timed_out) {
-      const auto now = client.drain_status(agent.id.value()).get();
+      const auto now = client.agent_api().drain_status(agent.id.value()).get();
       warn_of_remaining_data(now);
       const std::string why = now && !now->moving_volumes.empty()
                                   ? now->moving_volumes
@@ -224,7 +225,7 @@ int cmd_change_agent(const ChangeAgentOptions& options) {
   if (options.agent.find('=') != std::string::npos)
     return change_agents_by_attribute(**client, options);
   if (options.moves_volumes) {
-    const auto found = (*client)->agent(options.agent).get();
+    const auto found = (*client)->agent_api().get(options.agent).get();
     if (!found) return fail(found.error());
     ChangeAgentOptions site = options;
     site.agent = "agent=" + found->id.value();
@@ -241,10 +242,11 @@ int cmd_change_agent(const ChangeAgentOptions& options) {
 int cmd_agents(const AgentsOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto agents = (*client)->agents().get();
+  auto agents = (*client)->agent_api().list().get();
   if (!agents) return fail(agents.error());
   // The caller may lack the right to see reservations.
-  if (const auto reserved = (*client)->reservations().get()) note_reservations(*agents, *reserved);
+  if (const auto reserved = (*client)->role_api().list_reservations().get())
+    note_reservations(*agents, *reserved);
   print(options.features ? features_of(*agents) : list_of(*agents, wall_now()), options.json);
   return 0;
 }
@@ -326,10 +328,10 @@ void add_agents(CliCommand program) {
       });
   add_show(agents, {.noun = "agent", .keys = {"id", "endpoint", "hostname"}},
            [](const Client& client, const std::string& name) -> Result<std::string> {
-             const auto agent = client.agent(name).get();
+             const auto agent = client.agent_api().get(name).get();
              if (!agent) return agent.error();
              std::vector one{*agent};
-             if (const auto reserved = client.reservations().get())
+             if (const auto reserved = client.role_api().list_reservations().get())
                note_reservations(one, *reserved);
              return list_of(one, wall_now()).json();
            });

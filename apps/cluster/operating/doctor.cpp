@@ -27,8 +27,9 @@ Result<std::vector<Finding>> find_problems(const DoctorOptions& options) {
   const DiagnoseOptions query{.directories = options.directories};
   for (const std::string& path : options.directories) {
     const auto node = CliClient::open(cluster_at(path), options.client.timeout);
-    if (node && (*node)->with({.timeout = std::chrono::seconds(3)}).node_status().get()) {
-      return (*node)->diagnose(query).get();
+    if (node &&
+        (*node)->with({.timeout = std::chrono::seconds(3)}).monitoring_api().node_status().get()) {
+      return (*node)->monitoring_api().diagnose(query).get();
     }
   }
   const bool has_address = !options.client.socket.empty() || !options.client.masters.empty() ||
@@ -36,7 +37,7 @@ Result<std::vector<Finding>> find_problems(const DoctorOptions& options) {
   if (!has_address && !options.directories.empty())
     return diagnose_directories(options.directories);
   const auto client = CliClient::open(options.client);
-  if (client) return (*client)->diagnose(query).get();
+  if (client) return (*client)->monitoring_api().diagnose(query).get();
   // This machine's node may be unable to start.
   std::vector<std::string> directories = options.directories;
   const std::string node = default_node_directory();

@@ -131,7 +131,7 @@ Result<EventHistoryOptions> history_filter(const CliClient& client, const Events
 }
 
 int follow_history(const Client& client, const EventHistoryOptions& filter, bool json) {
-  auto stream = client.watch_event_history(filter);
+  auto stream = client.monitoring_api().watch_event_history(filter);
   for (bool is_first = true;; is_first = false) {
     const auto history = stream.next().get();
     if (!history) return fail(history.error());
@@ -150,7 +150,7 @@ int print_history(const CliClient& client, const EventsOptions& options) {
   if (options.follow) return follow_history(client, *filter, options.json);
   if (std::ranges::count(options.given, "--limit") == 0)
     filter->limit = std::numeric_limits<std::uint32_t>::max();
-  const auto history = client.event_history(*filter).get();
+  const auto history = client.monitoring_api().event_history(*filter).get();
   if (!history) return fail(history.error());
   print(list_of(history->events), options.json);
   if (history->omitted > 0) {
@@ -184,7 +184,7 @@ int cmd_events(const EventsOptions& options) {
   EventPrinter printer(options.json);
   std::string cursor = options.from;
   if (cursor.empty() && options.follow && !options.all) cursor = "now";
-  auto events = (*client)->events({.cursor = cursor, .follow = options.follow});
+  auto events = (*client)->monitoring_api().events({.cursor = cursor, .follow = options.follow});
   while (true) {
     const auto batch = events.next().get();
     if (!batch) return fail(batch.error());

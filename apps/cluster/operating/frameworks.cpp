@@ -25,7 +25,7 @@ struct FrameworksOptions {
 int cmd_frameworks(const FrameworksOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto frameworks = (*client)->frameworks().get();
+  const auto frameworks = (*client)->framework_api().list().get();
   if (!frameworks) return fail(frameworks.error());
   print(list_of(*frameworks, wall_now()), options.json);
   return 0;
@@ -34,12 +34,13 @@ int cmd_frameworks(const FrameworksOptions& options) {
 int cmd_remove_framework(const FrameworksOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto done = (*client)->remove_framework(options.framework, options.change).get();
+  const auto done = (*client)->framework_api().remove(options.framework, options.change).get();
   if (!done) return fail(done.error());
   if (options.wait) {
     const auto ended = (*client)
                            ->with({.timeout = options.wait.limit})
-                           .wait_for_framework_tasks(options.framework)
+                           .framework_api()
+                           .wait_for_tasks(options.framework)
                            .get();
     if (!ended) return fail(ended.error());
   }
@@ -62,7 +63,7 @@ void add_frameworks(CliCommand program) {
       [options] { return cmd_frameworks(*options); }, add_shared);
   add_show(command, {.noun = "framework", .keys = {"id", "name"}},
            [](const Client& client, const std::string&) {
-             return json_of_list(client.frameworks().get());
+             return json_of_list(client.framework_api().list().get());
            });
   command.footer(
       "Examples:\n  cluster frameworks\n  cluster frameworks --json\n"

@@ -12,7 +12,7 @@ namespace cluster::app {
 // Reservations belong to the role, which other projects may share.
 inline void report_kept_reservations(const Client& client, const std::string& role) {
   if (role == "*") return;
-  const auto agents = client.agents().get();
+  const auto agents = client.agent_api().list().get();
   if (!agents) return;
   for (const AgentInfo& agent : *agents) {
     for (const Reservation& one : agent.reservations) {

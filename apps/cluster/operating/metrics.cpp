@@ -13,7 +13,7 @@ namespace {
 int cmd_metrics(const ListOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto metrics = (*client)->metrics().get();
+  const auto metrics = (*client)->monitoring_api().metrics().get();
   if (!metrics) return fail(metrics.error());
   for (const std::string& warning : metrics->warnings) complain(warning);
   const std::string text = options.json ? record_to_json(*metrics, 2) + "\n"

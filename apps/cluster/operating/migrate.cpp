@@ -53,8 +53,8 @@ Result<std::unique_ptr<CliClient>> open_migration_target(const MigrateCommand& o
 
 Stream<MigrationEvent> start_migration(const Client& source, const Client* target,
                                        const MigrateCommand& options) {
-  if (options.take_over) return source.take_over_migration(options.project);
-  if (target == nullptr) return source.abort_migration(options.project, "", {options.force});
+  if (options.take_over) return source.migration_api().take_over(options.project);
+  if (target == nullptr) return source.migration_api().abort(options.project, "", {options.force});
   if (options.abort)
     return abort_project_migration(source, *target, options.project, {options.force});
   const auto& steps = Words<MigrationStep>::all;
@@ -105,7 +105,7 @@ int cmd_migrate(const MigrateCommand& options) {
 }
 
 Result<Listing> list_migrations(const Client& client) {
-  const auto migrations = client.migrations().get();
+  const auto migrations = client.migration_api().list().get();
   if (!migrations) return migrations.error();
   Listing list({{"project", "PROJECT"},
                 {"id", ""},
@@ -138,7 +138,8 @@ int cmd_export(const ExportCommand& options) {
   const auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   const std::string& directory = options.directory.empty() ? options.project : options.directory;
-  const auto exported = (*client)->export_project(options.project, {directory}).get();
+  const auto exported =
+      (*client)->migration_api().export_project(options.project, {directory}).get();
   if (!exported) return fail(exported.error());
   if (options.json) {
     fmt::print("{}\n", record_to_json(*exported, 2));

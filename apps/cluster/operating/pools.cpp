@@ -76,13 +76,13 @@ int print_pool(const Result<PoolInfo>& pool, bool as_json) {
 
 Result<void> await_pool(const Client& client, const std::string& name, const WaitOption& wait) {
   if (!wait) return {};
-  auto done = client.with({.timeout = wait.limit}).wait_for_pool(name).get();
+  auto done = client.with({.timeout = wait.limit}).pool_api().wait(name).get();
   if (done || done.error().code != Errc::timed_out) return done;
   return Error{Errc::timed_out, "pool " + name + " has not settled; `cluster pools` says why"};
 }
 
 int cmd_pools(const Client& client, const PoolCommandOptions& options) {
-  const auto pools = client.pools().get();
+  const auto pools = client.pool_api().list().get();
   if (!pools) return fail(pools.error());
   if (options.json) {
     std::printf("%s\n", record_to_json(*pools, 2).c_str());
@@ -93,7 +93,7 @@ int cmd_pools(const Client& client, const PoolCommandOptions& options) {
 }
 
 int cmd_show_pool(const Client& client, const PoolCommandOptions& options) {
-  return print_pool(client.pool(options.name).get(), options.json);
+  return print_pool(client.pool_api().get(options.name).get(), options.json);
 }
 
 int cmd_set_pool(const Client& client, const PoolCommandOptions& options) {
@@ -101,25 +101,26 @@ int cmd_set_pool(const Client& client, const PoolCommandOptions& options) {
   if (!text) return fail(text.error());
   const auto spec = PoolSpec::parse(*text, file_name_of(options.file));
   if (!spec) return fail(spec.error());
-  const auto pool = client.set_pool(*spec, options.change).get();
+  const auto pool = client.pool_api().set(*spec, options.change).get();
   if (!pool || !options.wait) return print_pool(pool, options.json);
   if (auto done = await_pool(client, spec->name, options.wait); !done) return fail(done.error());
-  return print_pool(client.pool(spec->name).get(), options.json);
+  return print_pool(client.pool_api().get(spec->name).get(), options.json);
 }
 
 int cmd_pause_pool(const Client& client, const PoolCommandOptions& options) {
-  return print_pool(client.pause_pool(options.name, options.change).get(), options.json);
+  return print_pool(client.pool_api().pause(options.name, options.change).get(), options.json);
 }
 
 int cmd_resume_pool(const Client& client, const PoolCommandOptions& options) {
-  return print_pool(client.resume_pool(options.name, options.change).get(), options.json);
+  return print_pool(client.pool_api().resume(options.name, options.change).get(), options.json);
 }
 
 int cmd_remove_pool(const Client& client, const PoolCommandOptions& options) {
   const bool is_pool = options.machine.empty();
-  auto done = is_pool
-                  ? client.remove_pool(options.name, options.change).get()
-                  : client.remove_pool_machine(options.name, options.machine, options.change).get();
+  auto done =
+      is_pool
+          ? client.pool_api().remove(options.name, options.change).get()
+          : client.pool_api().remove_machine(options.name, options.machine, options.change).get();
   if (done) done = await_pool(client, options.name, options.wait);
   if (!done) return fail(done.error());
   const std::string& name = is_pool ? options.name : options.machine;

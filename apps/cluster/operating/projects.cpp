@@ -39,7 +39,7 @@ int print_project(const Result<ProjectInfo>& project, bool as_json) {
 }
 
 int cmd_projects(const Client& client, const ProjectCommandOptions& options) {
-  auto projects = client.projects().get();
+  auto projects = client.project_api().list().get();
   if (!projects) return fail(projects.error());
   if (const std::string& only = options.client.project; !only.empty())
     std::erase_if(*projects, [&](const ProjectInfo& project) { return project.name != only; });
@@ -48,7 +48,7 @@ int cmd_projects(const Client& client, const ProjectCommandOptions& options) {
 }
 
 int cmd_show_project(const Client& client, const ProjectCommandOptions& options) {
-  return print_project(client.project(options.name).get(), options.json);
+  return print_project(client.project_api().get(options.name).get(), options.json);
 }
 
 int cmd_create_project(const Client& client, const ProjectCommandOptions& options) {
@@ -56,7 +56,7 @@ int cmd_create_project(const Client& client, const ProjectCommandOptions& option
                                 .allow_from = options.rules.allow,
                                 .default_resources = options.rules.default_resources,
                                 .backup = options.rules.backup};
-  return print_project(client.create_project(options.name, settings, options.change).get(),
+  return print_project(client.project_api().create(options.name, settings, options.change).get(),
                        options.json);
 }
 
@@ -65,8 +65,8 @@ int cmd_set_project(const Client& client, const ProjectCommandOptions& options) 
     return fail(
         Error{Errc::invalid_argument,
               "nothing to change; use --allow, --disallow, --default-resources or --backup-every"});
-  return print_project(client.change_project(options.name, options.rules, options.change).get(),
-                       options.json);
+  return print_project(
+      client.project_api().change(options.name, options.rules, options.change).get(), options.json);
 }
 
 int print_transition(const Result<ProjectTransition>& done, const char* verb, bool as_json) {
@@ -83,14 +83,14 @@ int print_transition(const Result<ProjectTransition>& done, const char* verb, bo
 
 int cmd_stop_project(const Client& client, const ProjectCommandOptions& options) {
   const Client limited = client.with({.timeout = options.wait.limit});
-  return print_transition(limited.stop_project(options.name, options.transition).get(), "stopped",
-                          options.json);
+  return print_transition(limited.project_api().stop(options.name, options.transition).get(),
+                          "stopped", options.json);
 }
 
 int cmd_start_project(const Client& client, const ProjectCommandOptions& options) {
   const Client limited = client.with({.timeout = options.wait.limit});
-  return print_transition(limited.start_project(options.name, options.transition).get(), "started",
-                          options.json);
+  return print_transition(limited.project_api().start(options.name, options.transition).get(),
+                          "started", options.json);
 }
 
 void report_kept_by_role(const ProjectInfo& project) {
@@ -103,7 +103,7 @@ void report_kept_by_role(const ProjectInfo& project) {
 }
 
 void report_kept_backups(const Client& client, const std::string& project) {
-  const auto list = client.volume_protection().get();
+  const auto list = client.volume_api().protection().get();
   if (!list) return;
   for (const VolumeProtection& one : list->volumes) {
     if (project_of_name(one.name) != project) continue;
@@ -120,7 +120,7 @@ std::string reason_of_kept_project(const Client& client, const std::string& name
   if (!removal.volumes)
     return "its volumes and secrets are kept; `cluster projects remove --volumes " + name +
            "` deletes them";
-  const auto left = client.with_project(name).volumes().get();
+  const auto left = client.with_project(name).volume_api().list().get();
   if (left && !left->volumes.empty())
     return "its external volumes (`keep`) stay; `cluster volumes remove` deletes them";
   return "its name stays reserved for its role, until an operator repeats this while all agents "
@@ -129,7 +129,7 @@ std::string reason_of_kept_project(const Client& client, const std::string& name
 
 void report_stranded_tasks(const Client& client, const std::string& project,
                            std::set<std::string>& reported) {
-  const auto tasks = client.with_project(project).tasks({.stranded_only = true}).get();
+  const auto tasks = client.with_project(project).task_api().list({.stranded_only = true}).get();
   if (!tasks) return;
   for (const TaskInfo& task : *tasks) {
     if (!reported.insert(task.id).second) continue;
@@ -141,11 +141,12 @@ void report_stranded_tasks(const Client& client, const std::string& project,
 
 int cmd_remove_project(const Client& client, const ProjectCommandOptions& options) {
   const std::string& name = options.name;
-  const auto before = client.project(name).get();
+  const auto before = client.project_api().get(name).get();
   std::set<std::string> stranded;
   if (before) report_stranded_tasks(client, name, stranded);
   const auto done = client.with({.timeout = options.wait.limit})
-                        .remove_project(name, options.removal, options.change)
+                        .project_api()
+                        .remove(name, options.removal, options.change)
                         .get();
   // The removal may have waited for the loss of an agent.
   if (before) report_stranded_tasks(client, name, stranded);
@@ -156,7 +157,8 @@ int cmd_remove_project(const Client& client, const ProjectCommandOptions& option
   if (options.json) return print_removed_name(name);
   std::printf("removed project %s\n", name.c_str());
   std::fflush(stdout);
-  if (client.project(name).get()) complain(reason_of_kept_project(client, name, options.removal));
+  if (client.project_api().get(name).get())
+    complain(reason_of_kept_project(client, name, options.removal));
   return 0;
 }
 

@@ -37,7 +37,7 @@ int cmd_show_quota(const QuotaOptions& options) {
   if (!client) return fail(client.error());
   const auto within = (*client)->role_to_list(options.role, options.client.project);
   if (!within) return fail(within.error());
-  const auto roles = (*client)->roles({.role = *within}).get();
+  const auto roles = (*client)->role_api().list({.role = *within}).get();
   if (!roles) return fail(roles.error());
   if (roles->empty() && !options.role.empty()) {
     return fail(missing_object("role", options.role,
@@ -78,11 +78,11 @@ int cmd_set_quota(const QuotaOptions& options) {
   if (!quota) return fail(quota.error());
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto role = (*client)->set_quota(options.role, *quota, options.change).get();
+  const auto role = (*client)->role_api().set_quota(options.role, *quota, options.change).get();
   if (!role) return fail(role.error());
   if (options.json) return print_changed_row(quotas_of({*role}));
   // Whoever may set a quota need not have the right to see it.
-  const auto roles = (*client)->roles({.role = options.role}).get();
+  const auto roles = (*client)->role_api().list({.role = options.role}).get();
   if (roles && !roles->empty()) print(quotas_of(*roles), false);
   return 0;
 }
@@ -90,7 +90,7 @@ int cmd_set_quota(const QuotaOptions& options) {
 int cmd_remove_quota(const QuotaOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto done = (*client)->remove_quota(options.role, options.change).get();
+  const auto done = (*client)->role_api().remove_quota(options.role, options.change).get();
   if (!done) return fail(done.error());
   if (options.json) return print_removed_name(options.role);
   std::printf("role %s has no quota\n", options.role.c_str());

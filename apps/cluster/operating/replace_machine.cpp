@@ -98,7 +98,7 @@ int cmd_replace_machine(const ReplaceMachineCommand& options) {
   if (!options.json) {
     ReplaceMachineOptions dry = how;
     dry.dry_run = true;
-    const auto plan = (*client)->replace_machine(options.machine, dry).get();
+    const auto plan = (*client)->agent_api().replace_machine(options.machine, dry).get();
     if (!plan) return fail(plan.error());
     fmt::print("{}", replacement_text(*plan, how.dry_run));
     std::fflush(stdout);
@@ -108,7 +108,7 @@ int cmd_replace_machine(const ReplaceMachineCommand& options) {
     if (!how.allow_older && how.replicas != ReplicaRestore::all)
       how.not_before = std::max(how.not_before, stated_loss(*plan));
   }
-  const auto done = (*client)->replace_machine(options.machine, how).get();
+  const auto done = (*client)->agent_api().replace_machine(options.machine, how).get();
   if (!done) return fail(done.error());
   for (const LostVolumeInfo& volume : done->volumes) {
     if (!options.json && volume.action == LostVolumeAction::restore)

@@ -64,11 +64,11 @@ int cmd_reserve(const ReserveOptions& options) {
   }
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto reservation = (*client)->reserve_agents(spec, options.change).get();
+  const auto reservation = (*client)->role_api().reserve_agents(spec, options.change).get();
   if (!reservation) return fail(reservation.error());
   if (options.json) return print_changed_row(list_of(std::vector{*reservation}));
   // The right to reserve does not include the right to see other reservations.
-  const auto all = (*client)->reservations({.role = spec.role}).get();
+  const auto all = (*client)->role_api().list_reservations({.role = spec.role}).get();
   print(list_of(all ? *all : std::vector{*reservation}), false);
   return 0;
 }
@@ -79,7 +79,8 @@ int cmd_reservations(const ReservationsOptions& options) {
   if (!options.remove.empty()) {
     if (!options.client.project.empty())
       return fail({Errc::invalid_argument, "a reservation has no project; leave out --project"});
-    const auto done = (*client)->remove_reservation(options.remove, options.change).get();
+    const auto done =
+        (*client)->role_api().remove_reservation(options.remove, options.change).get();
     if (!done) return fail(done.error());
     if (options.json) return print_removed_name(options.remove);
     std::printf("reservation %s is removed\n", options.remove.c_str());
@@ -87,7 +88,7 @@ int cmd_reservations(const ReservationsOptions& options) {
   }
   const auto within = (*client)->role_to_list(options.role, options.client.project);
   if (!within) return fail(within.error());
-  const auto reservations = (*client)->reservations({.role = *within}).get();
+  const auto reservations = (*client)->role_api().list_reservations({.role = *within}).get();
   if (!reservations) return fail(reservations.error());
   print(list_of(*reservations), options.json);
   return 0;
@@ -149,7 +150,7 @@ void add_reservations(CliCommand program) {
       });
   add_show(command, {.noun = "reservation", .keys = {"name"}},
            [](const Client& client, const std::string&) {
-             return json_of_list(client.reservations().get());
+             return json_of_list(client.role_api().list_reservations().get());
            });
   command.option("--remove", options->remove, "Remove the reservation with this name").not_empty();
   const CliCommand remove = command.add("remove", "Release the machines of a reservation", run);

@@ -34,13 +34,14 @@ int cmd_roles(const RolesOptions& options) {
   const auto within = (*client)->role_to_list(options.role, options.client.project);
   if (!within) return fail(within.error());
   if (options.weight) {
-    const auto role = (*client)->set_weight(options.role, *options.weight, options.change).get();
+    const auto role =
+        (*client)->role_api().set_weight(options.role, *options.weight, options.change).get();
     if (!role) return fail(role.error());
     if (options.json) return print_changed_row(list_of(std::vector{*role}));
     std::printf("role %s has weight %s\n", options.role.c_str(), role->weight.to_string().c_str());
     return 0;
   }
-  const auto roles = (*client)->roles({.role = *within}).get();
+  const auto roles = (*client)->role_api().list({.role = *within}).get();
   if (!roles) return fail(roles.error());
   print(list_of(*roles), options.json);
   return 0;
@@ -49,7 +50,7 @@ int cmd_roles(const RolesOptions& options) {
 int cmd_remove_role(const RolesOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto done = (*client)->remove_role(options.role, options.change).get();
+  const auto done = (*client)->role_api().remove(options.role, options.change).get();
   if (!done) return fail(done.error());
   if (options.json) return print_removed_name(options.role);
   std::printf("role %s has no quota and the default weight\n", options.role.c_str());
@@ -67,9 +68,10 @@ void add_roles(CliCommand program) {
   const CliCommand command = program.add_kind(
       "roles", "List roles, or change the share of one", [options] { return cmd_roles(*options); },
       add_shared);
-  add_show(
-      command, {.noun = "role", .keys = {"name"}},
-      [](const Client& client, const std::string&) { return json_of_list(client.roles().get()); });
+  add_show(command, {.noun = "role", .keys = {"name"}},
+           [](const Client& client, const std::string&) {
+             return json_of_list(client.role_api().list().get());
+           });
   command.option("role", options->role, "The role to change; default: list all");
   command.amount("--weight", options->weight,
                  "Its share relative to that of other roles, which is 1", Scalar::thousandths(1),

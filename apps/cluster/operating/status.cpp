@@ -27,14 +27,14 @@ constexpr Duration election_patience = std::chrono::seconds(5);
 // Waits for a leader for up to `wait`. If a majority of the masters answers, it also waits for the
 // duration of an election.
 Result<ClusterStatus> summarise(const CliClient& client, Duration wait) {
-  auto status = client.status({.leader_timeout = Duration::zero()}).get();
+  auto status = client.monitoring_api().status({.leader_timeout = Duration::zero()}).get();
   if (status) return status;
   const bool is_electing = status.error().code == Errc::no_leader;
   if (is_electing) wait = std::max(wait, std::min(election_patience, client.timeout()));
   if (wait == Duration::zero() || (!is_electing && status.error().code != Errc::unreachable))
     return status;
   complain(status.error().context + "; waiting for at most " + to_text(wait));
-  return client.status({.leader_timeout = wait}).get();
+  return client.monitoring_api().status({.leader_timeout = wait}).get();
 }
 
 std::string counts_text(const std::map<std::string, std::uint64_t>& counts) {
@@ -103,7 +103,8 @@ std::string summary_json(const ClusterStatus& summary) {
 // Prints why the node whose socket is used does not serve.
 void explain(CliClient& client) {
   if (!client.found().gate) return;
-  const auto status = client.with({.timeout = std::chrono::seconds(2)}).node_status().get();
+  const auto status =
+      client.with({.timeout = std::chrono::seconds(2)}).monitoring_api().node_status().get();
   if (!status || status->state == NodeState::serving) return;
   const NodeStatus& node = *status;
   complain(fmt::format("this node is {}: {}", to_string(node.state), node.reason));

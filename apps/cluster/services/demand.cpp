@@ -14,7 +14,7 @@ namespace {
 int cmd_demand(const ListOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto found = (*client)->demand().get();
+  const auto found = (*client)->monitoring_api().demand().get();
   if (!found) return fail(found.error());
   const Demand& demand = *found;
   if (options.json) {

@@ -35,13 +35,13 @@ int deploy_job_file(const DeployOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   if (!spec->schedule.times.empty() && options.json && !options.label.empty()) {
-    const auto stored = (*client)->set_schedule(*spec, options.change).get();
+    const auto stored = (*client)->schedule_api().set(*spec, options.change).get();
     if (stored) std::printf("%s\n", with_context(record_to_json(*stored), options.label).c_str());
     return stored ? 0 : fail(stored.error());
   }
   if (!spec->schedule.times.empty())
     return submit_schedule(**client, *spec, options.wait, options.json, options.change);
-  const auto deployed = (*client)->deploy(*spec, options.change).get();
+  const auto deployed = (*client)->service_api().deploy(*spec, options.change).get();
   if (!deployed) return fail(deployed.error());
   std::printf("%s\n", (options.json ? with_context(record_to_json(*deployed, 2), options.label)
                                     : deployed->service)

@@ -29,7 +29,7 @@ int cmd_instances(const InstancesArguments& options) {
   if (!client) return fail(client.error());
   const auto name = (*client)->name_to_read(options.service);
   if (!name) return fail(name.error());
-  auto lists = (*client)->watch_instances({.service = *name});
+  auto lists = (*client)->service_api().watch_instances({.service = *name});
   for (bool is_first = true;; is_first = false) {
     const auto answer = lists.next().get();
     if (!answer) return fail(answer.error());

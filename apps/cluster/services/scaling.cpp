@@ -67,7 +67,7 @@ int cmd_scaling(const ScalingOptions& options) {
   if (!client) return fail(client.error());
   const auto name = (*client)->name_to_read(options.name);
   if (!name) return fail(name.error());
-  const auto answer = (*client)->scaling(*name).get();
+  const auto answer = (*client)->service_api().scaling(*name).get();
   if (!answer) return fail(answer.error());
   const ScalingInfo& scaling = *answer;
   const Listing rules = rules_of(scaling);

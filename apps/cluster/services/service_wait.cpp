@@ -10,7 +10,7 @@ namespace cluster::app {
 
 int wait_for(const Client& client, const Deployment& deployment, Duration limit) {
   const WaitLimit limited(client, limit);
-  auto steps = limited.client().watch_deployment(deployment);
+  auto steps = limited.client().service_api().watch(deployment);
   for (std::string said;;) {
     const auto step = steps.next().get();
     if (!step) return limited.fail(step.error());

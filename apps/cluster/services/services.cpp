@@ -37,11 +37,11 @@ struct ServicesOptions {
 // and likewise for a batch or a schedule.
 Error with_hint(const Client& client, const std::string& name, Error error) {
   if (error.code != Errc::not_found) return error;
-  if (client.schedule(name).get()) {
+  if (client.schedule_api().get(name).get()) {
     error.context += "; it is a schedule: use `cluster schedules pause`, `resume` or `remove`";
     return error;
   }
-  const auto jobs = client.find_jobs(name).get();
+  const auto jobs = client.job_api().find(name).get();
   if (!jobs) return with_project_hint(client, name, error);
   for (const JobInfo& job : *jobs) {
     if (job.kind == JobKind::batch && !is_terminal(job.state)) {
@@ -62,13 +62,14 @@ Error with_hint(const Client& client, const std::string& name, Error error) {
 Op<Deployment> begin_service_change(const Client& client, const ChangeServiceOptions& options) {
   const std::string& name = options.name;
   const ChangeOptions& change = options.change;
-  if (options.action == "scale") return client.scale(name, options.number, change);
-  if (options.action == "rollback") return client.rollback(name, {options.number}, change);
-  if (options.action == "pause") return client.pause_deployment(name, change);
-  if (options.action == "resume") return client.resume_deployment(name, change);
-  if (options.action == "promote") return client.promote(name, change);
-  if (options.action == "cancel") return client.cancel_deployment(name, change);
-  return client.restart(name, change);
+  if (options.action == "scale") return client.service_api().scale(name, options.number, change);
+  if (options.action == "rollback")
+    return client.service_api().rollback(name, {options.number}, change);
+  if (options.action == "pause") return client.service_api().pause_deployment(name, change);
+  if (options.action == "resume") return client.service_api().resume_deployment(name, change);
+  if (options.action == "promote") return client.service_api().promote(name, change);
+  if (options.action == "cancel") return client.service_api().cancel_deployment(name, change);
+  return client.service_api().restart(name, change);
 }
 
 int cmd_change_service(const ChangeServiceOptions& options) {
@@ -84,10 +85,10 @@ int cmd_change_service(const ChangeServiceOptions& options) {
 Result<std::vector<ServiceInfo>> selected_services(const ServicesOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return std::move(client).error();
-  if (options.name.empty()) return (*client)->services().get();
+  if (options.name.empty()) return (*client)->service_api().list().get();
   const auto name = (*client)->name_to_read(options.name);
   if (!name) return name.error();
-  const auto service = (*client)->service(*name).get();
+  const auto service = (*client)->service_api().get(*name).get();
   if (!service) return with_hint(**client, options.name, service.error());
   return std::vector{*service};
 }
@@ -138,7 +139,7 @@ int print_diff(const VersionsOptions& options) {
   if (!client) return fail(client.error());
   const auto name = (*client)->name_to_read(options.name);
   if (!name) return fail(name.error());
-  const auto diff = (*client)->diff_versions(*name, options.versions).get();
+  const auto diff = (*client)->service_api().diff_versions(*name, options.versions).get();
   if (!diff) return fail(diff.error());
   if (options.json) {
     std::printf("%s\n", to_json(*diff).c_str());
@@ -223,7 +224,7 @@ void add_services(CliCommand program) {
       });
   add_show(command, {.noun = "service", .keys = {"name"}, .is_in_project = true},
            [](const Client& client, const std::string&) {
-             return json_of_list(client.services().get());
+             return json_of_list(client.service_api().list().get());
            });
   add_removal(command, "Stop all instances of a service and remove it; its volumes stay",
               "  cluster services remove web --wait", remove_service);

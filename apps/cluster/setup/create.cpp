@@ -52,7 +52,7 @@ Result<Json> create_first_tokens(const Client& client) {
            {.kind = IdentityKind::master, .uses = 2},
            {.kind = IdentityKind::agent, .uses = 0},
            {.kind = IdentityKind::user, .user = "admin", .rights = {"admin"}}}) {
-    const auto made = client.create_join_token(wanted).get();
+    const auto made = client.authority_api().create_join_token(wanted).get();
     if (!made) return made.error();
     tokens[std::string(cluster::word_of(wanted.kind))] = made->token;
   }
@@ -74,7 +74,7 @@ std::string next_steps(const Json& tokens, const std::string& directory) {
 }
 
 void warn_of_denied_ingress(const Client& client) {
-  const auto routes = client.routes().get();
+  const auto routes = client.network_api().list_routes().get();
   if (!routes && routes.error().code == Errc::permission)
     complain("warning: the ingress serves nothing yet: " + routes.error().context);
 }
@@ -230,7 +230,7 @@ class MachineSetup {
         CliClient::open({.masters = std::move(others), .security = credentials->tls()},
                         std::chrono::seconds(2), /*is_quiet=*/true);
     if (!client) return {};
-    const auto known = (*client)->members().get();
+    const auto known = (*client)->master_api().members().get();
     if (!known || !known->leader) return {};
     const auto self = std::ranges::find(known->members, endpoint_, &MemberInfo::endpoint);
     if (self == known->members.end() || self->is_heard) return {};

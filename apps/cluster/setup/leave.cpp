@@ -42,12 +42,13 @@ Result<bool> remove_own_member(const Credentials& credentials) {
   const auto client = CliClient::open(
       {.masters = credentials.masters(), .security = credentials.tls()}, leave_request_timeout);
   if (!client) return client.error();
-  const auto known = (*client)->members().get();
+  const auto known = (*client)->master_api().members().get();
   if (!known) return known.error();
   for (const MemberInfo& member : known->members) {
     if (std::to_string(member.id.value()) != credentials.identity().name) continue;
     if (known->members.size() == 1) return false;
-    const auto changed = (*client)->change_members(departure_of(member, known->members)).get();
+    const auto changed =
+        (*client)->master_api().change_members(departure_of(member, known->members)).get();
     if (!changed) return changed.error();
   }
   return true;
@@ -65,7 +66,7 @@ Result<void> check_no_job_files(const Credentials& credentials, const std::strin
   const auto client = CliClient::open(
       {.masters = credentials.masters(), .security = credentials.tls()}, leave_request_timeout);
   if (!client) return client.error();
-  const auto status = (*client)->drain_status(agent).get();
+  const auto status = (*client)->agent_api().drain_status(agent).get();
   if (status) {
     if (status->job_files.empty()) return {};
     return Error{Errc::failed, fmt::format("this would delete {}; move them with `cluster agents "

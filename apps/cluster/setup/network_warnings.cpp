@@ -20,7 +20,7 @@ void warn_of_task_network(const Client& client) {
   if (::geteuid() != 0) return;
   const auto began = std::chrono::steady_clock::now();
   while (!is_stop_pending()) {
-    const auto status = client.node_status().get();
+    const auto status = client.monitoring_api().node_status().get();
     if (!status || !status->agent || is_loopback(status->agent->endpoint)) return;
     const NodeStatus::AgentPart& agent = *status->agent;
     const auto waited = std::chrono::steady_clock::now() - began;

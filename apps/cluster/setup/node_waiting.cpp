@@ -34,7 +34,8 @@ Result<void> NodeWait::until_serving(const Client& client) {
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   auto check_at = deadline;
   for (;;) {
-    const auto status = client.with({.timeout = std::chrono::seconds(1)}).node_status().get();
+    const auto status =
+        client.with({.timeout = std::chrono::seconds(1)}).monitoring_api().node_status().get();
     const std::string lack = lack_of_node(status);
     if (lack.empty()) return {};
     const auto now = std::chrono::steady_clock::now();

@@ -27,7 +27,7 @@ Result<QuorumRecovery> recover_log_in(const std::string& directory, SecurityOpti
   const auto client = CliClient::open({.masters = {{"127.0.0.1", 7001}}, .security = *security},
                                       ClientOptions().timeout, /*is_quiet=*/true);
   if (!client) return client.error();
-  return (*client)->recover_quorum(directory, options).get();
+  return (*client)->master_api().recover_quorum(directory, options).get();
 }
 
 // A recovery that would be refused leaves the node running.

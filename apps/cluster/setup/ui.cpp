@@ -29,7 +29,7 @@ std::string browser_program() {
 int cmd_ui(const UiCommand& options) {
   const auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto link = (*client)->create_login_link(options.link).get();
+  const auto link = (*client)->access_api().create_login_link(options.link).get();
   if (!link) return fail(link.error());
   if (options.json) {
     print_json({{"url", link->url}, {"principal", link->principal}});

@@ -42,8 +42,9 @@ int cmd_copy(const CopyOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   const CopyFilesOptions how{.container = options.container};
-  const auto done = from ? (*client)->copy_from_task(from->task, from->path, options.to, how).get()
-                         : (*client)->copy_to_task(to->task, options.from, to->path, how).get();
+  const auto done =
+      from ? (*client)->task_api().copy_from(from->task, from->path, options.to, how).get()
+           : (*client)->task_api().copy_to(to->task, options.from, to->path, how).get();
   return done ? 0 : fail(done.error());
 }
 

@@ -54,7 +54,7 @@ int cmd_exec(const ExecArguments& options) {
   }
   const auto command =
       options.command.empty() ? std::vector<std::string>{"/bin/sh"} : options.command;
-  const auto session = (*client)->start_exec(options.task, command, how).get();
+  const auto session = (*client)->exec_api().start(options.task, command, how).get();
   if (!session) return fail(session.error());
   std::optional<ExecEnd> end;
   int signal = 0;

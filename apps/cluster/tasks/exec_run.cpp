@@ -40,23 +40,26 @@ ExecRun::ExecRun(const Client& client, ExecSession session, bool has_input,
       on_end_(std::move(on_end)),
       stop_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
       input_([this, has_input] {
-        if (!has_input || copy_input()) static_cast<void>(client_.close_exec_input(session_).get());
+        if (!has_input || copy_input())
+          static_cast<void>(client_.exec_api().close_input(session_).get());
       }),
       output_([this] { copy_output(); }) {}
 
 ExecRun::~ExecRun() {
   ::eventfd_write(stop_, 1);
-  static_cast<void>(client_.close_exec(session_).get());
+  static_cast<void>(client_.exec_api().close(session_).get());
   output_.join();
   input_.join();
   ::close(stop_);
 }
 
 void ExecRun::send_signal(int number) {
-  static_cast<void>(client_.signal_exec(session_, static_cast<std::uint32_t>(number)));
+  static_cast<void>(client_.exec_api().signal(session_, static_cast<std::uint32_t>(number)));
 }
 
-void ExecRun::resize(TerminalSize size) { static_cast<void>(client_.resize_exec(session_, size)); }
+void ExecRun::resize(TerminalSize size) {
+  static_cast<void>(client_.exec_api().resize(session_, size));
+}
 
 std::optional<ExecEnd> ExecRun::end() {
   std::lock_guard lock(mutex_);
@@ -75,12 +78,12 @@ bool ExecRun::copy_input() {
     if (size <= 0) return true;
     const Bytes part(ByteView(buffer.data(), static_cast<std::size_t>(size)));
     // The output's side reports what is wrong, and the end of the command.
-    if (!client_.write_exec(session_, part).get()) return false;
+    if (!client_.exec_api().write(session_, part).get()) return false;
   }
 }
 
 void ExecRun::copy_output() {
-  Stream<ExecEvent> events = client_.exec_output(session_);
+  Stream<ExecEvent> events = client_.exec_api().output(session_);
   ExecEnd end;
   while (end.output_error == 0) {
     const auto next = events.next().get();

@@ -29,7 +29,7 @@ struct KillOptions {
 };
 
 Error unknown_kill_target(const Client& client, const std::string& name) {
-  const auto schedule = client.schedule(name).get();
+  const auto schedule = client.schedule_api().get(name).get();
   if (!schedule && schedule.error().reason.name == "library_missing" &&
       schedule.error().reason.value("in_use") == "true")
     return schedule.error();
@@ -41,12 +41,12 @@ Error unknown_kill_target(const Client& client, const std::string& name) {
             name)};
   }
   std::vector<std::string> known;
-  if (const auto found = client.search_jobs({.ended_max = 200}).get()) {
+  if (const auto found = client.job_api().search({.ended_max = 200}).get()) {
     for (const JobInfo& job : found->jobs) known.push_back(job.id);
   }
   const std::string meant = nearest(name, known);
   const std::string absent = "no service, job or living task is called '" + name + "'; ";
-  if (const auto ended = client.find_jobs(name).get(); ended && !ended->empty()) {
+  if (const auto ended = client.job_api().find(name).get(); ended && !ended->empty()) {
     // A client without a project may still mean an active job of another one.
     const std::string& id = ended->back().id;
     if (!project_of_name(id).empty())
@@ -59,7 +59,7 @@ Error unknown_kill_target(const Client& client, const std::string& name) {
 
 void explain_kill_in_batch(const Client& client, const TaskInfo& task) {
   if (task.job.empty()) return;
-  const auto job = client.job(task.job).get();
+  const auto job = client.job_api().get(task.job).get();
   if (!job || job->kind != JobKind::batch || !job->spec || task.stage >= job->spec->stages.size())
     return;
   const StageSpec& stage = job->spec->stages[task.stage];
@@ -79,10 +79,10 @@ void explain_kill_in_batch(const Client& client, const TaskInfo& task) {
 }
 
 int kill_task(const Client& client, const std::string& name, const KillOptions& options) {
-  auto task = client.kill_task(name, options.change).get();
+  auto task = client.task_api().kill(name, options.change).get();
   if (!task && task.error().code == Errc::not_found && !options.only_tasks)
     return fail(unknown_kill_target(client, name));
-  if (task && options.wait) task = client.wait(*task).get();
+  if (task && options.wait) task = client.task_api().wait(*task).get();
   if (!task) return fail(task.error());
   if (options.json) {
     std::puts(record_to_json(*task, 2).c_str());
@@ -97,10 +97,10 @@ int kill_task(const Client& client, const std::string& name, const KillOptions& 
 int kill(const Client& client, const std::string& name, const KillOptions& options) {
   if (options.only_tasks) return kill_task(client, name, options);
   const bool waits = options.wait.is_given;
-  const auto service = client.service(name).get();
+  const auto service = client.service_api().get(name).get();
   if (service) return remove_service(client, name, waits, options.json);
   // Ids of jobs and tasks look alike. If a job has this id, it is the job that is meant.
-  const auto jobs = client.find_jobs(name).get();
+  const auto jobs = client.job_api().find(name).get();
   if (!jobs && jobs.error().code != Errc::not_found) return fail(jobs.error());
   const auto is_active = [](const JobInfo& job) { return !is_terminal(job.state); };
   const bool is_job = jobs && (jobs->size() == 1 || std::ranges::any_of(*jobs, is_active));

@@ -1,4 +1,4 @@
-// Prints the events of `Client::logs`.
+// Prints the events of `TaskApi::logs`.
 #pragma once
 
 #include <cstdio>

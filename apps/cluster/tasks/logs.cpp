@@ -64,7 +64,7 @@ int fail_logs(const ReadLogsOptions& options, const LogPrinter& printer,
 
 // True if one of the tasks is on an agent that can print its output, but not search it.
 bool has_old_agent(const Client& client, const std::vector<TaskInfo>& tasks) {
-  const auto agents = client.agents().get();
+  const auto agents = client.agent_api().list().get();
   return agents && std::ranges::any_of(*agents, [&](const AgentInfo& agent) {
            return agent.is_connected &&
                   std::ranges::count(agent.features, "history", &AgentFeature::name) == 0 &&
@@ -79,10 +79,10 @@ bool needs_search(const Client& client, const ReadLogsOptions& options) {
     return true;
   if (options.all_tasks || options.needs_running) return false;
   // Asking for a service that the caller may not see would be audited as a refusal.
-  const auto found = client.search_jobs({.name = options.task, .ended_max = 0}).get();
+  const auto found = client.job_api().search({.name = options.task, .ended_max = 0}).get();
   if (!found || std::ranges::count(found->jobs, options.task, &JobInfo::service) == 0) return false;
   const auto tasks =
-      client.tasks({.job = options.task, .open_only = true, .allow_missing = true}).get();
+      client.task_api().list({.job = options.task, .open_only = true, .allow_missing = true}).get();
   if (!tasks) return false;
   const auto count = std::ranges::count_if(
       *tasks, [](const TaskInfo& task) { return !task.agent.empty() && !is_terminal(task.state); });
@@ -97,16 +97,17 @@ std::string line_text(const TaskLogLine& line, const ReadLogsOptions& options) {
 }
 
 int print_search(const Client& client, const ReadLogsOptions& options, SignalWait& signals) {
-  Stream<LogBatch> batches = client.search_logs({.name = options.task,
-                                                 .pattern = options.pattern,
-                                                 .ignore_case = options.ignore_case,
-                                                 .since = time_ago(options.since),
-                                                 .until = time_ago(options.until),
-                                                 .tail = options.lines,
-                                                 .follow = options.follow,
-                                                 .standard_output = !options.standard_error,
-                                                 .standard_error = !options.standard_output,
-                                                 .container = options.container});
+  Stream<LogBatch> batches =
+      client.task_api().search_logs({.name = options.task,
+                                     .pattern = options.pattern,
+                                     .ignore_case = options.ignore_case,
+                                     .since = time_ago(options.since),
+                                     .until = time_ago(options.until),
+                                     .tail = options.lines,
+                                     .follow = options.follow,
+                                     .standard_output = !options.standard_error,
+                                     .standard_error = !options.standard_output,
+                                     .container = options.container});
   for (;;) {
     auto pending = with_wakeup(batches.next(), signals);
     if (const int signal = signals.wait()) return 128 + signal;
@@ -127,12 +128,12 @@ int print_search(const Client& client, const ReadLogsOptions& options, SignalWai
   }
 }
 
-// Prints all that `Client::logs` has for the name, and returns the exit code.
+// Prints all that `TaskApi::logs` has for the name, and returns the exit code.
 int print_output(const Client& client, const std::string& name, LogPrinter::Prefix prefix,
                  const ReadLogsOptions& options, SignalWait& signals) {
   const LogsOptions wanted = logs_options_of(options);
   LogPrinter printer(prefix, options.timestamps, options.both ? stderr : stdout);
-  Stream<LogEvent> events = client.logs(name, wanted);
+  Stream<LogEvent> events = client.task_api().logs(name, wanted);
   for (bool is_first = true, has_gap = false;; is_first = false) {
     auto pending = with_wakeup(events.next(), signals);
     if (const int signal = signals.wait()) return 128 + signal;
@@ -155,7 +156,7 @@ int print_output(const Client& client, const std::string& name, LogPrinter::Pref
 
 std::vector<TaskInfo> failed_tasks_of(const Client& client, const std::string& name) {
   std::vector<TaskInfo> tasks;
-  if (const auto failures = client.failures(name, {.tasks_max = 20, .lines = 0}).get()) {
+  if (const auto failures = client.job_api().failures(name, {.tasks_max = 20, .lines = 0}).get()) {
     for (const FailedTask& failure : *failures) tasks.push_back(failure.task);
   }
   return tasks;
@@ -183,7 +184,7 @@ int print_failed_tasks(const Client& client, const std::vector<TaskInfo>& failed
 // The user has named a job or service, and `task` is its only running task, or else its latest.
 int print_for_job(const Client& client, const TaskInfo& task, const ReadLogsOptions& options,
                   SignalWait& signals) {
-  const auto jobs = client.find_jobs(task.job).get();
+  const auto jobs = client.job_api().find(task.job).get();
   const bool is_batch = jobs && jobs->back().kind == JobKind::batch;
   if (is_batch && jobs->back().counts.total > 1) {
     // A file or another program gets the whole output. A person gets the part that matters most.
@@ -226,7 +227,7 @@ int cmd_logs(ReadLogsOptions options) {
     return print_output(**client, target, prefix, options, signals);
   };
   if (options.all_tasks) return show(*name, LogPrinter::Prefix::task);
-  const auto task = (*client)->task(*name).get();
+  const auto task = (*client)->task_api().get(*name).get();
   if (!task && task.error().code == Errc::not_found) return show(*name, LogPrinter::Prefix::task);
   if (!task && task.error().code == Errc::invalid_argument)
     return show(*name, LogPrinter::Prefix::none);

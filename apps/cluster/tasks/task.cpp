@@ -86,7 +86,7 @@ int cmd_task(const TaskOptions& options) {
   if (!client) return fail(client.error());
   const auto name = (*client)->name_to_read(options.task);
   if (!name) return fail(name.error());
-  const auto answer = (*client)->task(*name).get();
+  const auto answer = (*client)->task_api().get(*name).get();
   if (!answer) return fail(answer.error());
   if (options.json) {
     std::printf("%s\n", to_json(*answer).c_str());

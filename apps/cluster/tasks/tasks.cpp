@@ -25,14 +25,14 @@ int cmd_tasks(const TasksOptions& options) {
   if (!job) return fail(job.error());
   TaskListOptions wanted = options.list;
   wanted.job = *job;
-  const auto whole = (*client)->tasks(wanted).get();
+  const auto whole = (*client)->task_api().list(wanted).get();
   if (whole) {
     print(list_of(*whole, wall_now()), options.json);
     return 0;
   }
   if (whole.error().code != Errc::truncated) return fail(whole.error());
   wanted.allow_missing = true;
-  if (const auto front = (*client)->tasks(wanted).get())
+  if (const auto front = (*client)->task_api().list(wanted).get())
     print(list_of(*front, wall_now()), options.json);
   std::fflush(stdout);
   return fail(whole.error());

@@ -27,7 +27,7 @@ struct TopOptions {
 };
 
 Result<UsageReport> measure(const Client& client, const std::string& job) {
-  auto usage = client.usage({.job = job}).get();
+  auto usage = client.monitoring_api().usage({.job = job}).get();
   if (usage) complain_of_agents(usage->skipped);
   return usage;
 }

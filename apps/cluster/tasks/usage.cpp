@@ -56,7 +56,7 @@ int cmd_usage(const ShowUsageOptions& options) {
   if (query.step == Duration() && !options.json)
     query.step =
         std::min<Duration>(options.since - options.until, std::chrono::hours(180)) / table_rows;
-  const auto history = (*client)->usage_history(query).get();
+  const auto history = (*client)->monitoring_api().usage_history(query).get();
   if (!history) return fail(history.error());
   complain_of_agents(history->skipped);
   if (options.json) {

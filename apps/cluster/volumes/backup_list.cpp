@@ -13,7 +13,7 @@ namespace {
 int cmd_volume_backups(const VolumeScope& scope, const std::string& name) {
   const auto client = CliClient::open(scope.client);
   if (!client) return fail(client.error());
-  const auto backups = (*client)->volume_backups({.name = name}).get();
+  const auto backups = (*client)->volume_api().list_backups({.name = name}).get();
   if (!backups) return fail(backups.error());
   print(list_of(*backups, wall_now()), scope.json);
   return 0;
@@ -22,7 +22,7 @@ int cmd_volume_backups(const VolumeScope& scope, const std::string& name) {
 int cmd_forget_backup(const VolumeScope& scope, const VolumeBackupInfo& backup) {
   const auto client = CliClient::open(scope.client);
   if (!client) return fail(client.error());
-  const auto done = (*client)->forget_volume_backup(backup.name, backup.place).get();
+  const auto done = (*client)->volume_api().forget_backup(backup.name, backup.place).get();
   if (!done) return fail(done.error());
   std::puts(scope.json ? "{}" : "removed the record; the file was not touched");
   return 0;

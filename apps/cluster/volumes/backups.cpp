@@ -56,9 +56,10 @@ int cmd_back_up_volumes(const VolumeScope& scope, const VolumeBackupArguments& o
                                 .agent = scope.agent,
                                 .idempotency_key = scope.change.idempotency_key};
   if (scope.json)
-    return print_volume_result((*client)->back_up_volumes(options.name, options.place, how).get());
+    return print_volume_result(
+        (*client)->volume_api().back_up(options.name, options.place, how).get());
   return print_volume_progress(
-      (*client)->back_up_volumes_with_progress(options.name, options.place, how), options);
+      (*client)->volume_api().back_up_with_progress(options.name, options.place, how), options);
 }
 
 int cmd_restore_volumes(const VolumeScope& scope, const VolumeBackupArguments& options) {
@@ -70,9 +71,10 @@ int cmd_restore_volumes(const VolumeScope& scope, const VolumeBackupArguments& o
                                  .agent = scope.agent,
                                  .idempotency_key = scope.change.idempotency_key};
   if (scope.json)
-    return print_volume_result((*client)->restore_volumes(options.name, options.place, how).get());
+    return print_volume_result(
+        (*client)->volume_api().restore(options.name, options.place, how).get());
   return print_volume_progress(
-      (*client)->restore_volumes_with_progress(options.name, options.place, how), options);
+      (*client)->volume_api().restore_with_progress(options.name, options.place, how), options);
 }
 
 }  // namespace

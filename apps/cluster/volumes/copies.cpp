@@ -23,9 +23,10 @@ int cmd_snapshot(const VolumeScope& scope, const CopyVolumeArguments& options) {
   if (!client) return fail(client.error());
   const auto result =
       (*client)
-          ->snapshot_volumes(options.volume, {.name = options.name,
-                                              .agent = scope.agent,
-                                              .idempotency_key = scope.change.idempotency_key})
+          ->volume_api()
+          .snapshot(options.volume, {.name = options.name,
+                                     .agent = scope.agent,
+                                     .idempotency_key = scope.change.idempotency_key})
           .get();
   if (!result) return fail(result.error());
   print_messages(*result, scope.json);
@@ -45,7 +46,7 @@ int cmd_copy_volume(const VolumeScope& scope, const CopyVolumeArguments& options
                               .force = options.force,
                               .agent = scope.agent,
                               .idempotency_key = scope.change.idempotency_key};
-  const auto result = (*client)->copy_volume(options.volume, options.name, how).get();
+  const auto result = (*client)->volume_api().copy(options.volume, options.name, how).get();
   if (!result) return fail(result.error());
   print_messages(*result, scope.json);
   if (scope.json) std::puts(record_to_json(*result, 2).c_str());
@@ -60,7 +61,8 @@ int cmd_grow(const VolumeScope& scope, const CopyVolumeArguments& options) {
   if (!client) return fail(client.error());
   const auto deployment =
       (*client)
-          ->grow_volume(options.volume, options.size, {.agent = scope.agent}, scope.change)
+          ->volume_api()
+          .grow(options.volume, options.size, {.agent = scope.agent}, scope.change)
           .get();
   if (!deployment) return fail(deployment.error());
   complain("all instances of " + deployment->service +

@@ -31,12 +31,13 @@ Result<VolumeMoveInfo> follow_move(const Client& client, const VolumeMoveInfo& m
   std::stop_source late;
   if (limit > Duration()) {
     client.with({.timeout = limit})
+        .volume_api()
         .wait(move)
         .then([late](const Result<VolumeMoveInfo>& end) mutable {
           if (!end && end.error().code == Errc::timed_out) late.request_stop();
         });
   }
-  auto steps = client.with({.cancel = late.get_token()}).watch_volume_move(move);
+  auto steps = client.with({.cancel = late.get_token()}).volume_api().watch(move);
   for (;;) {
     const auto step = steps.next().get();
     if (!step && step.error().code != Errc::failed)
@@ -53,12 +54,12 @@ int cmd_move_volume(const VolumeScope& scope, const MoveOptions& options) {
   auto client = CliClient::open(scope.client);
   if (!client) return fail(client.error());
   if (options.cancels) {
-    const auto done = (*client)->cancel_volume_move(options.volume, scope.change).get();
+    const auto done = (*client)->volume_api().cancel_move(options.volume, scope.change).get();
     if (!done) return fail(done.error());
     if (scope.json) print_json({{"cancelled", options.volume}});
     return 0;
   }
-  auto move = (*client)->move_volume(options.volume, {.to = options.to}, scope.change).get();
+  auto move = (*client)->volume_api().move(options.volume, {.to = options.to}, scope.change).get();
   if (move && !options.detaches) move = follow_move(**client, *move, options.wait.limit);
   if (!move) return fail(move.error());
   if (scope.json) std::puts(record_to_json(*move, 2).c_str());

@@ -24,7 +24,8 @@ int cmd_use_volume(const VolumeScope& scope, const UseVolumeArguments& options) 
   if (!client) return fail(client.error());
   const auto used =
       (*client)
-          ->use_volume(options.volume, static_cast<const UseVolumeOptions&>(options), scope.change)
+          ->volume_api()
+          .use(options.volume, static_cast<const UseVolumeOptions&>(options), scope.change)
           .get();
   if (!used) return fail(used.error());
   if (scope.json) std::puts(record_to_json(*used, 2).c_str());
@@ -41,9 +42,10 @@ int cmd_assign_volume(const VolumeScope& scope, const AssignVolumeOptions& optio
   if (!client) return fail(client.error());
   const VolumeLookupOptions lookup{.agent = scope.agent,
                                    .idempotency_key = scope.change.idempotency_key};
-  const auto copies = options.is_for_all
-                          ? (*client)->share_volume(options.volume, lookup).get()
-                          : (*client)->assign_volume(options.volume, options.role, lookup).get();
+  const auto copies =
+      options.is_for_all
+          ? (*client)->volume_api().share(options.volume, lookup).get()
+          : (*client)->volume_api().assign(options.volume, options.role, lookup).get();
   if (!copies) return fail(copies.error());
   if (scope.json) std::puts(record_to_json(*copies, 2).c_str());
   if (scope.json) return 0;

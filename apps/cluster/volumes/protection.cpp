@@ -43,7 +43,7 @@ void print_recovery_points(const VolumeProtection& volume) {
 
 int cmd_volume_protection(const Client& client, const VolumeScope& scope,
                           const ProtectionArguments& given) {
-  const auto list = client.volume_protection({.name = given.name}).get();
+  const auto list = client.volume_api().protection({.name = given.name}).get();
   if (!list) return fail(list.error());
   print(list_of(list->volumes, wall_now()), scope.json);
   if (scope.json) return 0;
@@ -66,7 +66,7 @@ int cmd_recover_volumes(const Client& client, const VolumeScope& scope,
   if (!time && !given.at.empty())
     return fail(Error{Errc::invalid_argument, "--at needs a time such as 2026-01-31T02:00:00Z"});
   options.at = time.value_or(WallTime());
-  const auto result = client.recover_volumes(given.name, options).get();
+  const auto result = client.volume_api().recover(given.name, options).get();
   if (!result) return fail(result.error());
   print_messages(*result, scope.json);
   if (scope.json) std::puts(record_to_json(*result, 2).c_str());
@@ -81,7 +81,7 @@ void report_interrupted_recovery(const VolumeScope& scope, const ProtectionArgum
 
 int cmd_volume_restores(const Client& client, const VolumeScope& scope,
                         const ProtectionArguments& given) {
-  const auto list = client.volume_restores({.name = given.name}).get();
+  const auto list = client.volume_api().list_restores({.name = given.name}).get();
   if (!list) return fail(list.error());
   print(list_of(list->restores, wall_now()), scope.json);
   return 0;
@@ -89,7 +89,7 @@ int cmd_volume_restores(const Client& client, const VolumeScope& scope,
 
 int cmd_cancel_restore(const Client& client, const VolumeScope& scope,
                        const ProtectionArguments& given) {
-  const auto list = client.cancel_volume_restore(given.name, {.agent = scope.agent}).get();
+  const auto list = client.volume_api().cancel_restore(given.name, {.agent = scope.agent}).get();
   if (!list) return fail(list.error());
   print(list_of(list->restores, wall_now()), scope.json);
   return 0;
@@ -97,7 +97,8 @@ int cmd_cancel_restore(const Client& client, const VolumeScope& scope,
 
 int cmd_remove_backups(const Client& client, const VolumeScope& scope,
                        const ProtectionArguments& given) {
-  const auto done = client.remove_recovery_points(given.name, {.id = given.options.id}).get();
+  const auto done =
+      client.volume_api().remove_recovery_points(given.name, {.id = given.options.id}).get();
   if (!done) return fail(done.error());
   std::puts(scope.json ? "{}" : "the backups are being deleted");
   return 0;

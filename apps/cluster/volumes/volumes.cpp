@@ -30,14 +30,15 @@ int cmd_volumes(const VolumesOptions& scope) {
   if (!scope.remove.empty()) {
     const auto removed =
         (*client)
-            ->remove_volume(scope.remove,
-                            {.agent = scope.agent, .idempotency_key = scope.change.idempotency_key})
+            ->volume_api()
+            .remove(scope.remove,
+                    {.agent = scope.agent, .idempotency_key = scope.change.idempotency_key})
             .get();
     if (!removed) return fail(removed.error());
     if (scope.json) std::puts(record_to_json(*removed, 2).c_str());
     return 0;
   }
-  const auto list = (*client)->volumes({.agent = scope.agent}).get();
+  const auto list = (*client)->volume_api().list({.agent = scope.agent}).get();
   if (!list) return fail(list.error());
   const int code = report_missing_volumes(*list) ? 1 : 0;
   print(list_of(list->volumes, wall_now()), scope.json);
@@ -69,7 +70,7 @@ void add_volumes(CliCommand program) {
   add_partial_show(
       command, {.noun = "volume", .keys = {"name"}, .is_in_project = true, .has_namesakes = true},
       [](const Client& client, const std::string&) -> Result<ShownList> {
-        const auto list = client.volumes().get();
+        const auto list = client.volume_api().list().get();
         if (!list) return list.error();
         return ShownList{.json = list_of(list->volumes, wall_now()).json(),
                          .is_complete = !report_missing_volumes(*list)};

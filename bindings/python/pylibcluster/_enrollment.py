@@ -16,7 +16,7 @@ class Enrollment:
     """How a node on a `Runtime(managed=True)` gets its identity. Set one of `create`, `token` and
     `adopt`. The directory keeps the identity, so later starts may pass the same options, or none."""
     create: bool = False  # Creates a CA and a cluster of one master that enforces permissions.
-    #: Joins with a token from `Client.create_join_token`, which decides whether the node is a member.
+    #: Joins with a token from `authority_api.create_join_token`, which decides whether the node is a member.
     token: str | None = field(default=None, repr=False)
     adopt: str | None = None  # Takes over the identity in this folder (cert.pem, key.pem, ca.pem).
     advertise: str | None = None  # Where the others reach this master. None: the node's `listen`.

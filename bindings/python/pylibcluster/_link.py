@@ -1,6 +1,6 @@
 """Connections from a `Cluster` to its workers.
 
-`Client.start_exec` leads into the task of each worker. So a connection has the certificates and the
+`exec_api.start` leads into the task of each worker. So a connection has the certificates and the
 permissions of all others, and nothing listens on the network.
 """
 from __future__ import annotations
@@ -51,7 +51,7 @@ worker = sys.modules["cluster_worker"] = types.ModuleType("cluster_worker")
 exec(compile(text, "cluster_worker.py", "exec"), worker.__dict__)
 worker.serve(*files)
 """
-# Runs by `start_exec`: passes its own input and output to the worker, and waits for its end.
+# Runs by `exec_api.start`: passes its own input and output to the worker, and waits for its end.
 CONNECT = """
 import os, socket
 os.chdir(os.environ["CLUSTER_SANDBOX"])
@@ -116,7 +116,7 @@ class Link:
     async def close(self) -> None:
         """Ends the worker."""
         with contextlib.suppress(ClusterError):
-            await self._client.close_exec(self._session)
+            await self._client.exec_api.close(self._session)
 
     async def _read(self, size: int) -> bytearray:
         data = bytearray(size)

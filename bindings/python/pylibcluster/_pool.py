@@ -219,13 +219,13 @@ class Pool:
     async def _agents(self) -> list[AgentInfo]:
         """Waits a little for the first agent of a new cluster, because its size decides that of the workers."""
         end = self._loop.time() + FIRST_AGENT_MAX
-        while not (agents := await self._client.agents()) and self._loop.time() < end:
+        while not (agents := await self._client.agent_api.list()) and self._loop.time() < end:
             await asyncio.sleep(0.1)
         return agents
 
     async def _run_job(self, spec: JobSpec) -> None:
         count = spec.stages[0].instances
-        job = await self._client.submit(spec)
+        job = await self._client.job_api.submit(spec)
         ended = asyncio.create_task(self._follow(job, count > 1))
         showing = asyncio.create_task(self._show())
         await self._over.wait()
@@ -234,7 +234,7 @@ class Pool:
         if self._workers == count and not self._broken:
             await asyncio.wait({ended}, timeout=END_MAX)
         with contextlib.suppress(ClusterError):  # Workers also end with their connections.
-            await self._client.stop_job(job.id, timeout=END_MAX)
+            await self._client.job_api.stop(job.id, timeout=END_MAX)
             await asyncio.wait({ended}, timeout=END_MAX)
         for task in (ended, *self._links):
             task.cancel()
@@ -269,7 +269,7 @@ class Pool:
         """Reads the output of the workers until their job has ended."""
         try:
             await self._read_output(job, shows_index)
-            info = await self._client.wait(job)
+            info = await self._client.job_api.wait(job)
             why = f"job {job.id} {info.state}: {info.message}".removesuffix(": ")
         except Exception as problem:  # Without this task, calls would wait for ever.
             why = str(problem)
@@ -278,7 +278,7 @@ class Pool:
 
     async def _read_output(self, job: JobHandle, shows_index: bool) -> None:
         rests: dict[tuple[str, bool], bytes] = {}
-        async for event in self._client.logs(job.id, follow=True, all_attempts=True):
+        async for event in self._client.task_api.logs(job.id, follow=True, all_attempts=True):
             stream = event.task, event.standard_error
             *lines, rest = (rests.pop(stream, b"") + event.data).split(b"\n")
             if rest and event.kind == "closed":
@@ -325,7 +325,7 @@ class Pool:
     async def _serve(self, task: str) -> None:
         """Gives calls to the worker in `task` until there are no more, or the worker is gone."""
         try:
-            link = Link(self._client, await self._client.start_exec(task, self._python(CONNECT)))
+            link = Link(self._client, await self._client.exec_api.start(task, self._python(CONNECT)))
         except ClusterError as problem:
             return self._on_failure(str(problem))
         said = ""
@@ -456,7 +456,7 @@ class Pool:
 
     async def _why_ended(self, task: str) -> str:
         try:
-            info = await self._client.wait((await self._client.task(task)).info, timeout=END_MAX / 2)
+            info = await self._client.task_api.wait((await self._client.task_api.get(task)).info, timeout=END_MAX / 2)
         except ClusterError:
             return "it does not answer"
         if info.message or info.exit is None:

@@ -38,7 +38,7 @@ def has_timed_out(job: api.JobInfo) -> bool:
 
 async def choose_project(client: Client, given: str) -> str:
     """Chooses as the command line does. The result is empty if nothing names a project."""
-    return given or os.environ.get("CLUSTER_PROJECT", "") or (await client.who_am_i()).project
+    return given or os.environ.get("CLUSTER_PROJECT", "") or (await client.access_api.who_am_i()).project
 
 
 class Submitter:
@@ -76,7 +76,7 @@ class Submitter:
         try:
             while self._secrets:
                 with contextlib.suppress(NotFound):
-                    await self.client.remove_secret(self._secrets[-1], force=True)
+                    await self.client.secret_api.remove(self._secrets[-1], force=True)
                 self._secrets.pop()
         except ClusterError as error:
             self._logger.warning("cannot remove the secret %s: %s", ", ".join(self._secrets), error)
@@ -88,9 +88,9 @@ class Submitter:
         name = f"{prefix}-{secrets.token_hex(8)}"
         if self._project in ("", "default"):  # There, a secret's name says which role may use it.
             if not role and self._target.is_task:
-                role = (await self.client.job(os.environ["CLUSTER_JOB"])).role
+                role = (await self.client.job_api.get(os.environ["CLUSTER_JOB"])).role
             name = name if role in ("", "*") else f"{role}/{name}"
-        await self.client.set_secret(name, value)
+        await self.client.secret_api.set(name, value)
         self._secrets.append(name)
         return api.SecretUse(name=name, variable=variable)
 
@@ -101,7 +101,7 @@ class Submitter:
         end = time.monotonic() + outage_max
         while True:
             try:
-                return (await self.client.submit(spec)).id
+                return (await self.client.job_api.submit(spec)).id
             except TRANSIENT_ERRORS as error:
                 if time.monotonic() > end:
                     raise
@@ -111,7 +111,7 @@ class Submitter:
     async def stop(self, job: str) -> bool:
         try:
             with contextlib.suppress(NotFound):
-                await self.client.stop_job(job)
+                await self.client.job_api.stop(job)
         except ClusterError as error:
             self._logger.warning("cannot stop the job %s: %s", job, error)
             return False
@@ -153,17 +153,17 @@ class Submitter:
             return text
         output = b""
         with contextlib.suppress(ClusterError):
-            async for event in self.client.logs(job.cause.task, tail=LAST_LINES):
+            async for event in self.client.task_api.logs(job.cause.task, tail=LAST_LINES):
                 output = (output + event.data)[-LAST_BYTES:]
         return f"{text}; see `cluster logs {job.id}`\n{output.decode(errors='replace')}".rstrip()
 
     async def _states(self, job: str, may_poll: bool) -> AsyncIterator[api.JobInfo]:
         if may_poll and self._watches >= WATCHES_MAX:
-            yield await self.client.job(job)
+            yield await self.client.job_api.get(job)
             return
         self._watches += 1
         try:
-            async with self.client.watch_job(job) as states:
+            async with self.client.job_api.watch(job) as states:
                 async for info in states:
                     yield info
         finally:
@@ -172,7 +172,7 @@ class Submitter:
     async def _explain(self, job: str) -> None:
         self._asked_at = time.monotonic()
         with contextlib.suppress(ClusterError):
-            for task in await self.client.tasks(job=job, open_only=True, allow_missing=True):
+            for task in await self.client.task_api.list(job=job, open_only=True, allow_missing=True):
                 if task.why:
                     self._warn(task.detail.name, f"job {job} waits: {task.why}")
 

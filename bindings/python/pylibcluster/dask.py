@@ -152,7 +152,7 @@ class DaskCluster(SpecCluster):
             masters = Path(os.environ["CLUSTER_IDENTITY"], "masters").read_text().strip()
         else:
             masters = self._target.masters or ",".join(
-                endpoint for master in await self._submitter.client.masters()
+                endpoint for master in await self._submitter.client.master_api.list()
                 for endpoint in (master.endpoint, *(peer.endpoint for peer in master.members)) if "/" not in endpoint)
         return _dask_worker.address_towards("//" + masters.split(",")[0]) if masters else "127.0.0.1"
 

@@ -17,7 +17,7 @@ import pylibcluster as cluster
 run = cluster.Blocking()
 node = run(cluster.Node.open, run(cluster.Runtime, insecure=True), sys.argv[1], founders=1, listen=sys.argv[2])
 client = cluster.SyncClient(run, run(node.client))
-job = client.submit(cluster.JobSpec.parse("shell = 'true'"))
+job = client.job_api.submit(cluster.JobSpec.parse("shell = 'true'"))
 """
 
 
@@ -37,10 +37,10 @@ def test_a_forked_child_gets_an_error_and_can_exit(program):
     program("""
         with run, client:
             if os.fork() == 0:
-                pytest.raises(cluster.Closed, client.jobs).match("fork")
+                pytest.raises(cluster.Closed, client.job_api.list).match("fork")
                 sys.exit(7)
             assert os.waitstatus_to_exitcode(os.wait()[1]) == 7
-            assert client.jobs()
+            assert client.job_api.list()
     """)
 
 
@@ -57,18 +57,18 @@ def test_ctrl_c_cancels_a_call_and_leaves_a_stream_readable(program):
 
         signal.signal(signal.SIGINT, signal.default_int_handler)
         with run:
-            states = run(node.client).watch_job(job.id)
-            for call in lambda: node.client().wait(job), states.__anext__:
+            states = run(node.client).job_api.watch(job.id)
+            for call in lambda: node.client().job_api.wait(job), states.__anext__:
                 pytest.raises(KeyboardInterrupt, run, interrupted, call)
-            client.stop_job(job.id)
-            print(list(run.each(states))[-1].state, list(client.watch_job(job.id))[-1].state)
+            client.job_api.stop(job.id)
+            print(list(run.each(states))[-1].state, list(client.job_api.watch(job.id))[-1].state)
     """).split() == ["cancelled", "cancelled", "stopped", "stopped"]
 
 
 def test_atexit_can_call_and_close(program):
     assert program("""
         atexit.register(run.close)
-        atexit.register(lambda: print(len(client.jobs())))
+        atexit.register(lambda: print(len(client.job_api.list())))
     """) == "1\n"
 
 

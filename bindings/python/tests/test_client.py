@@ -34,12 +34,12 @@ def test_binary_data_survives_secrets_logs_and_exec(run, tmp_path):
     (tmp_path / "key").chmod(0o600)
 
     async def use(client):
-        await client.set_secret("binary", BINARY)
+        await client.secret_api.set("binary", BINARY)
         secret = await client.secret_api.set("text", "abcd", expected_revision=0)
         with pytest.raises(cluster.Conflict):
-            await client.set_secret("text", "other", expected_revision=secret.revision + 1)
+            await client.secret_api.set("text", "other", expected_revision=secret.revision + 1)
         with pytest.raises(cluster.NotFound) as caught:
-            await client.remove_secret("absent")
+            await client.secret_api.remove("absent")
         assert (caught.value.reason, caught.value.reason_values) == ("no_such_object", {"kind": "secret", "name": "absent"})
         job = await client.job_api.submit(batch("cat binary text; exec sleep 100", settings=api.TaskSettings(
             secrets=[api.SecretUse(name=name, file="/" + name) for name in ("binary", "text")])))
@@ -48,15 +48,17 @@ def test_binary_data_survives_secrets_logs_and_exec(run, tmp_path):
             while len(output) < 260:
                 output += (await anext(logs)).data
         assert output == BINARY + b"abcd"
-        result = await client.exec(job.id, ["sh", "-c", "cat; exit 3"], input=BINARY)
+        result = await client.exec_api.run(job.id, ["sh", "-c", "cat; exit 3"], input=BINARY)
         assert (result.output, result.exit.code) == (BINARY, 3)
-        [task] = await client.tasks()
-        await client.stop_job(job.id)
-        assert (await client.wait(task)).state is api.TaskState.KILLED
-        ended = await client.wait(job)
+        [task] = await client.task_api.list()
+        await client.job_api.stop(job.id)
+        assert (await client.task_api.wait(task)).state is api.TaskState.KILLED
+        ended = await client.job_api.wait(job)
         assert ended.retried_at is None and abs(datetime.now(UTC) - ended.ended_at) < timedelta(minutes=2)
-        for query in (client.status, client.agents, client.roles, client.frameworks, client.masters, client.members,
-                      client.metrics, client.audit, client.usage, client.volumes, client.demand):
+        monitoring = client.monitoring_api
+        for query in (monitoring.status, client.agent_api.list, client.role_api.list, client.framework_api.list,
+                      client.master_api.list, client.master_api.members, monitoring.metrics, client.access_api.audit,
+                      monitoring.usage, client.volume_api.list, monitoring.demand):
             assert await query()
 
     async def body(runtime):
@@ -72,24 +74,25 @@ def test_binary_data_survives_secrets_logs_and_exec(run, tmp_path):
 
 def test_waits_end_with_timeouts_cancellation_and_close(with_agent):
     async def body(runtime, node):
-        job = await node.client().submit(batch("true", resources={"cpus": 1000}))
+        job = await node.client().job_api.submit(batch("true", resources={"cpus": 1000}))
         async with cluster.Client.connect(runtime, node.masters()) as client:
-            waiting = asyncio.ensure_future(client.wait(job))
+            waiting = asyncio.ensure_future(client.job_api.wait(job))
             with pytest.raises(cluster.TimedOut):
-                await client.wait(job, timeout=0.05)
+                await client.job_api.wait(job, timeout=0.05)
             with pytest.raises(TimeoutError):
-                await asyncio.wait_for(client.wait(job), 0.05)
+                await asyncio.wait_for(client.job_api.wait(job), 0.05)
             with pytest.raises(cluster.PermissionDenied):
-                await client.with_token("").jobs()
-            assert await client.with_project("default").jobs() and not await client.with_project("shop").jobs()
+                await client.with_token("").job_api.list()
+            assert await client.with_project("default").job_api.list()
+            assert not await client.with_project("shop").job_api.list()
             # A cancelled read leaves its value to the next one.
-            events = client.events()
+            events = client.monitoring_api.events()
             first = asyncio.ensure_future(anext(events))
             await asyncio.sleep(0)  # The task polls the stream once.
             assert first.cancel()
             await asyncio.wait([first])
             assert (await anext(events)).is_reset
-        for ended in waiting, anext(events), client.jobs():
+        for ended in waiting, anext(events), client.job_api.list():
             with pytest.raises(cluster.Closed):
                 await ended
 
@@ -101,5 +104,5 @@ def test_a_program_without_an_event_loop_iterates_over_a_stream(tmp_path):
         node = run(cluster.Node.open, run(cluster.Runtime, insecure=True), str(tmp_path / "node"), founders=1,
                    listen=f"127.0.0.1:{free_port()}")
         client = run(node.client)
-        job = run(client.stop_job, run(client.submit, batch("true")).id)
-        assert [info.state for info in run.each(client.watch_job(job.id))][-1] == "stopped"
+        job = run(client.job_api.stop, run(client.job_api.submit, batch("true")).id)
+        assert [info.state for info in run.each(client.job_api.watch(job.id))][-1] == "stopped"

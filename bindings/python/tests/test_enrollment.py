@@ -18,11 +18,11 @@ def test_an_agent_and_a_user_join_with_tokens(tmp_path):
 
         first = await start("first", listen=f"127.0.0.1:{free_port()}",
                             enrollment=cluster.Enrollment(create=True, certificate_lifetime=3600))
-        joining = cluster.Enrollment(token=(await first.client().create_join_token()).token)
+        joining = cluster.Enrollment(token=(await first.client().authority_api.create_join_token()).token)
         await first.close()
         first = await start("first", web="127.0.0.1:0")  # The directory knows the rest.
         admin = first.client()
-        authority = await admin.authority()
+        authority = await admin.authority_api.get()
         assert authority.settings.certificate_lifetime == 3600 and first.web_url().startswith("https://")
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(
             context=ssl.create_default_context(cadata=authority.certificates)))
@@ -35,16 +35,16 @@ def test_an_agent_and_a_user_join_with_tokens(tmp_path):
         with pytest.raises(cluster.PermissionDenied):
             await start("late", enrollment=joining, agent=cluster.AgentOptions())
 
-        token = await admin.create_join_token(kind="user", user="alice", rights=["view"])
+        token = await admin.authority_api.create_join_token(kind="user", user="alice", rights=["view"])
         await cluster.login(tmp_path / "alice", token.token)
         async with cluster.Runtime(credentials=tmp_path / "alice") as runtime:
             alice = await cluster.Client.connect(runtime)
             spec = cluster.JobSpec.parse('shell = "echo hello"')
             with pytest.raises(cluster.PermissionDenied):
-                await alice.submit(spec)
-            job = await alice.wait(await admin.submit(spec))
-            assert b"".join([event.data async for event in admin.logs(job.id)]) == b"hello\n"
-        await admin.revoke_identity("alice")
+                await alice.job_api.submit(spec)
+            job = await alice.job_api.wait(await admin.job_api.submit(spec))
+            assert b"".join([event.data async for event in admin.task_api.logs(job.id)]) == b"hello\n"
+        await admin.authority_api.revoke_identity("alice")
         with pytest.raises(cluster.PermissionDenied):
             await cluster.login(tmp_path / "alice")
 

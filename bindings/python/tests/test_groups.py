@@ -1,4 +1,6 @@
 """The groups of calls, such as `client.job_api`, without a cluster."""
+import asyncio
+import inspect
 from unittest import mock
 
 import pytest
@@ -7,37 +9,43 @@ import pylibcluster as cluster
 from pylibcluster._tables import METHOD_KINDS
 
 
-@pytest.mark.parametrize("kind", ["Client", "SyncClient", "HttpClient", "SyncHttpClient"])
-def test_each_flat_method_is_in_one_group(kind):
-    client = object.__new__(getattr(cluster, kind))
-    groups = [getattr(client, name) for name in dir(client) if name.endswith("_api") and name not in METHOD_KINDS]
+class Sent(Exception):
+    """Carries the call that reached the connection."""
+
+
+class Echo:
+    async def call(self, call):
+        raise Sent(call)
+
+    def open(self, call):
+        raise Sent(call)
+
+
+def sent_by(method):
+    required = [one for one in inspect.signature(method).parameters.values() if one.default is one.empty]
+    with pytest.raises(Sent) as raised:
+        asyncio.run(method(*["text"] * len(required)))
+    return raised.value.args[0]
+
+
+def test_each_call_is_one_method_of_one_group():
+    client = cluster.Client(Echo())
+    groups = [getattr(client, name) for name in dir(client) if name.endswith("_api")]
     methods = [getattr(group, name) for group in groups for name in dir(group) if not name.startswith("_")]
-    assert sorted(methods, key=lambda method: method.__name__) == [getattr(client, name) for name in sorted(METHOD_KINDS)]
+    assert sorted(sent_by(method).method for method in methods) == sorted(METHOD_KINDS)
+    assert not METHOD_KINDS.keys() & dir(client)
 
 
 def test_a_copy_of_a_client_has_its_own_groups():
-    with cluster.SyncHttpClient("http://127.0.0.1:1") as client:
-        assert client.job_api.list == client.jobs
-        limited = client.with_token("token")
-        assert limited.job_api.list == limited.jobs != client.jobs
+    client = cluster.Client(Echo())
+    assert sent_by(client.job_api.list).token is None
+    assert sent_by(client.with_token("token").job_api.list).token == "token"
 
 
-def test_subclasses_keep_their_overrides_and_attributes():
-    class Own(cluster.SyncHttpClient):
-        def __init__(self):
-            self.task_api = "mine"
-
-        def stop_job(self, name):
-            return "stopped " + name
-
-    assert (Own().job_api.stop("a"), Own().task_api) == ("stopped a", "mine")
-
-
-def test_a_patched_flat_method_gets_only_the_given_arguments():
-    services = object.__new__(cluster.SyncHttpClient).service_api
-    with mock.patch.object(cluster.SyncHttpClient, "scale") as scale:
-        assert services.scale("web", 5, force=True) is scale.return_value
-    scale.assert_called_once_with("web", 5, force=True)
+def test_a_test_can_replace_a_group():
+    client = cluster.Client(Echo())
+    with mock.patch.object(client, "service_api") as services:
+        assert client.service_api.scale("web", 5) is services.scale.return_value
 
 
 def test_autospec_knows_the_signatures_of_groups():

@@ -45,11 +45,11 @@ def scripted(request):
 def test_a_lost_change_is_repeated_with_its_key(scripted):
     master = scripted(b"", SUCCESS + b"{}", SUCCESS + b"{}")
     with cluster.SyncHttpClient(master.url) as client:
-        client.restart("web")
-        client.restart("web")
+        client.service_api.restart("web")
+        client.service_api.restart("web")
     first, again, other = master.bodies
     assert first == again != other
-    pytest.raises(cluster.Closed, client.jobs)
+    pytest.raises(cluster.Closed, client.job_api.list)
 
 
 @pytest.mark.parametrize("response, name, may_have_run", [
@@ -62,7 +62,7 @@ def test_a_lost_change_is_repeated_with_its_key(scripted):
 def test_a_command_is_not_repeated_and_says_whether_it_may_have_run(scripted, response, name, may_have_run):
     master = scripted(response, SUCCESS + b"{}")
     with cluster.SyncHttpClient(master.url) as client:
-        error = pytest.raises(cluster.ClusterError, client.exec, "web", ["true"]).value
+        error = pytest.raises(cluster.ClusterError, client.exec_api.run, "web", ["true"]).value
     assert (error.name, error.may_have_been_applied, len(master.bodies)) == (name, may_have_run, 1)
 
 
@@ -70,9 +70,9 @@ def test_events_resume_and_logs_fail(scripted):
     torn = SUCCESS + b'{"cursor": "c7"}\n{'
     master = scripted(torn, SUCCESS + b'{"cursor": "c8"}\n', torn)
     with cluster.SyncHttpClient(master.url) as client:
-        assert [batch.cursor for batch in client.events()] == ["c7", "c8"]
+        assert [batch.cursor for batch in client.monitoring_api.events()] == ["c7", "c8"]
         assert master.bodies[1]["cursor"] == "c7"
-        logs = client.logs("web")
+        logs = client.task_api.logs("web")
         next(logs)
         for _ in range(2):
             assert not pytest.raises(cluster.NoLeader, next, logs).value.may_have_been_applied
@@ -81,7 +81,7 @@ def test_events_resume_and_logs_fail(scripted):
 def test_a_read_that_times_out_loses_no_value(scripted):
     master = scripted()
     with cluster.SyncHttpClient(master.url) as client:
-        events, batch = client.events(timeout=0.05), None
+        events, batch = client.monitoring_api.events(timeout=0.05), None
         pytest.raises(cluster.TimedOut, next, events)
         master.responses.put(SUCCESS + b'{"cursor": "c7"}\n')
         for _ in range(PATIENCE * 20):
@@ -94,14 +94,14 @@ def test_a_read_that_times_out_loses_no_value(scripted):
 
 def test_a_call_leaves_a_frozen_master(scripted):
     with cluster.SyncHttpClient([scripted(freezes=True).url, scripted(SUCCESS + b"[]").url], timeout=4) as client:
-        assert client.jobs() == []
+        assert client.job_api.list() == []
 
 
 def test_a_dropped_client_ends_its_thread(scripted):
     master, before = scripted(SUCCESS + b"[]"), set(threading.enumerate())
     client = cluster.SyncHttpClient(master.url).with_project("shop")
     [thread] = set(threading.enumerate()) - before
-    assert client.jobs() == []
+    assert client.job_api.list() == []
     del client
     gc.collect()
     thread.join(PATIENCE)
@@ -118,4 +118,4 @@ def test_options_are_checked(scripted, tmp_path):
             cluster.HttpClient(**options)
     (tmp_path / "token").write_text("\n")
     with cluster.SyncHttpClient(url, token_file=tmp_path / "token") as client:
-        pytest.raises(cluster.PermissionDenied, client.jobs)
+        pytest.raises(cluster.PermissionDenied, client.job_api.list)

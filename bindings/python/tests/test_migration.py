@@ -31,7 +31,7 @@ def test_a_project_migrates_to_a_context(tmp_path, monkeypatch):
         stack.push_async_callback(node.stop_agent, kill_tasks=True)
         while (await node.serving(PATIENCE)).agent_problem:  # A member serves before its agent has registered.
             await asyncio.sleep(0.01)
-        token = await node.client().create_join_token(kind="user", user="alice", rights=["operator"])
+        token = await node.client().authority_api.create_join_token(kind="user", user="alice", rights=["operator"])
         await cluster.login(tmp_path / "cluster/contexts" / name, token.token)
         return node.client()
 
@@ -45,21 +45,22 @@ def test_a_project_migrates_to_a_context(tmp_path, monkeypatch):
     async def body():
         async with contextlib.AsyncExitStack() as stack:
             eu, us = await start(stack, "eu"), await start(stack, "us")
-            await eu.create_project("shop")
-            await eu.set_secret("shop~pw", b"sesame")
-            await eu.wait(await eu.with_project("shop").deploy(cluster.JobSpec.parse(DB)))
+            await eu.project_api.create("shop")
+            await eu.secret_api.set("shop~pw", b"sesame")
+            await eu.service_api.wait(await eu.with_project("shop").service_api.deploy(cluster.JobSpec.parse(DB)))
             await expect_starts("eu", 1)
             with pytest.raises(cluster.NotFound, match="no context 'su'"):
-                await read(eu.migrate("shop", "su"))
+                await read(eu.migration_api.run("shop", "su"))
 
-            events = await read(eu.migrate("shop", "us", until=MigrationStep.RELEASE))
+            events = await read(eu.migration_api.run("shop", "us", until=MigrationStep.RELEASE))
             assert events[-1].step == MigrationStep.RELEASE and any(event.changed_bytes for event in events)
-            await read(eu.abort_migration("shop", "us"))
+            await read(eu.migration_api.abort("shop", "us"))
             await expect_starts("eu", 2)
-            await read(eu.migrate("shop", "us"))
+            await read(eu.migration_api.run("shop", "us"))
             await expect_starts("us", 3)
 
-            assert [one.state for one in await eu.migrations()] == [MigrationState.MIGRATED]
-            assert (await us.export_project("shop")).files == (await eu.export_project("shop")).files
+            assert [one.state for one in await eu.migration_api.list()] == [MigrationState.MIGRATED]
+            moved, left = [await one.migration_api.export_project("shop") for one in (us, eu)]
+            assert moved.files == left.files
 
     asyncio.run(asyncio.wait_for(body(), PATIENCE * 2))

@@ -1,4 +1,4 @@
-// The records of `Client::deploy_application`. `import_application` (cluster/import.hpp) makes a
+// The records of `ApplicationApi::deploy`. `import_application` (cluster/import.hpp) makes a
 // spec from files of Docker Compose, Kubernetes or Nomad, or from job files.
 #pragma once
 
@@ -94,7 +94,7 @@ struct ApplicationOptions {
   // Accepts a project of another `origin`. It also takes jobs over from another application, and
   // shares volumes and secrets with it.
   bool adopt = false;
-  bool force = false;   // As for `Client::deploy`. Jobs that suit no agent then wait for one.
+  bool force = false;   // As for `ServiceApi::deploy`. Jobs that suit no agent then wait for one.
   std::string name{};   // Replaces the application's name, and lets any project hold several.
   bool remove = false;  // Removes the application's jobs instead. Its volumes and secrets stay.
   bool pull = false;    // Looks up all tags again, in spite of `ApplicationJob::keeps_image`.

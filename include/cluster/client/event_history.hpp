@@ -1,4 +1,4 @@
-// The history of deployments, failures, agents and elections, for `Client::event_history`.
+// The history of deployments, failures, agents and elections, for `MonitoringApi::event_history`.
 #pragma once
 
 #include <array>

@@ -1,4 +1,4 @@
-// The records of `Client::failures` (cluster/client.hpp), which says how tasks have failed.
+// The records of `JobApi::failures`, which says how tasks have failed.
 #pragma once
 
 #include <cstdint>

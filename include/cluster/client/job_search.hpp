@@ -1,4 +1,4 @@
-// The filters of `Client::search_jobs` (cluster/client.hpp).
+// The filters of `JobApi::search`.
 #pragma once
 
 #include <cstdint>

@@ -28,7 +28,7 @@ struct JobNetwork {
   friend bool operator==(const JobNetwork&, const JobNetwork&) = default;
 };
 
-// A job that a change has started or stopped. `Client::wait` takes it.
+// A job that a change has started or stopped. `JobApi::wait` takes it.
 struct JobHandle {
   std::string id{};
   CLUSTER_FIELDS(id)
@@ -159,7 +159,7 @@ struct RerunOptions {
   CLUSTER_FIELDS(stage, only, inputs, indexes, spec, uploads, resources)
 };
 
-// A skipped job that `Client::retry_followers` has dealt with.
+// A skipped job that `JobApi::retry_followers` has dealt with.
 struct FollowerRetry {
   std::string job{};      // The id.
   std::string problem{};  // Why it stays skipped. Empty: it waits or runs again.

@@ -47,7 +47,7 @@ struct ApiParameter {
 
 struct ApiMethod {
   std::string name{};
-  std::string subject{};  // Its section of cluster/client.hpp: "Services and deployments".
+  std::string subject{};  // Its group, such as "service_api".
   std::string description{};
   std::vector<ApiParameter> parameters{};
   std::string result{};  // The schema of the result, or of a stream's values. Empty: none.

@@ -1,4 +1,4 @@
-// The records of `Client::search_logs` (cluster/client.hpp), which searches the output of many
+// The records of `TaskApi::search_logs`, which searches the output of many
 // tasks.
 //
 //   auto search = client.task_api().search_logs({.name = "web", .pattern = "timeout"});

@@ -1,4 +1,4 @@
-// The records of `Client::create_login_link`, which logs a browser in to the web UI.
+// The records of `AccessApi::create_login_link`, which logs a browser in to the web UI.
 #pragma once
 
 #include <string>

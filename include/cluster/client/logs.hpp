@@ -1,4 +1,4 @@
-// The records of `Client::logs` (cluster/client.hpp), which reads the output of tasks.
+// The records of `TaskApi::logs`, which reads the output of tasks.
 //
 //   auto logs = client.task_api().logs("web", {.follow = true});
 //   while (auto event = logs.next().get().value()) std::cout << event->data.view();

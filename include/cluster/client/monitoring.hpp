@@ -96,8 +96,8 @@ struct DiagnoseOptions {
   CLUSTER_FIELDS(directories)
 };
 
-// Like `Client::diagnose`, for a program that has no client; `connect_error` may say why. It blocks
-// while it reads the directories.
+// Like `MonitoringApi::diagnose`, for a program that has no client; `connect_error` may say why. It
+// blocks while it reads the directories.
 std::vector<Finding> diagnose_directories(const std::vector<std::string>& directories,
                                           std::optional<Error> connect_error = {});
 

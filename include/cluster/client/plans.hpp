@@ -1,4 +1,4 @@
-// The results of `Client::plan`, `Client::diff_versions` and `Client::why`.
+// The results of `JobApi::plan`, `ServiceApi::diff_versions` and `JobApi::why`.
 #pragma once
 
 #include <cstdint>

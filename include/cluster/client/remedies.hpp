@@ -1,4 +1,4 @@
-// The remedies that `Client::diagnose` suggests, in a form that a program can carry out
+// The remedies that `MonitoringApi::diagnose` suggests, in a form that a program can carry out
 // (docs/operations/runbook.md).
 #pragma once
 

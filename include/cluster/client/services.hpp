@@ -44,7 +44,7 @@ enum class DeploymentGoal : std::uint8_t {
   removal = 3,    // The service is gone.
 };
 
-// Identifies a change of a service. `Client::wait` takes it, also in another process.
+// Identifies a change of a service. `ServiceApi::wait` takes it, also in another process.
 struct Deployment {
   std::string service{};
   DeploymentGoal goal = DeploymentGoal::instances;

@@ -1,4 +1,4 @@
-// The records of `Client::usage_history` (cluster/client.hpp). Agents keep what their tasks have
+// The records of `MonitoringApi::usage_history`. Agents keep what their tasks have
 // used: the last two hours in steps of 10 seconds, and the last week in steps of 5 minutes.
 #pragma once
 

@@ -1,4 +1,4 @@
-// The records with which a `Client` (cluster/client.hpp) manages persistent volumes. Options name
+// The records with which a `Client` manages persistent volumes. Options name
 // an agent by its id or host name.
 #pragma once
 
@@ -22,7 +22,7 @@ enum class VolumeState : std::uint8_t {
   reserved,   // It belongs to a framework's reservation.
   needed,     // An instance will return to it.
   left_over,  // Its instance uses another copy, or it is stale.
-  conflict,   // It is not known which copy is the newest; see `Client::use_volume`.
+  conflict,   // It is not known which copy is the newest; see `VolumeApi::use`.
   no_answer,  // Its agent has not responded, so only its name, agent and instance are known.
   kept,       // The current copy of an instance that is not wanted at present.
   incoming,   // A move or a migration has brought it, and has not finished.

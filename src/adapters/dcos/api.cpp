@@ -35,7 +35,7 @@ std::string login_token(const HttpRequest& request) {
 }
 
 Result<HttpResponse> metadata(const Scope& scope) {
-  const auto masters = scope.client.masters().get();
+  const auto masters = scope.client.master_api().list().get();
   if (!masters) return masters.error();
   const auto master = std::ranges::find_if(*masters, &MasterInfo::is_up);
   if (master == masters->end()) return Error{Errc::unreachable, "no master responds"};
@@ -50,7 +50,7 @@ Result<std::vector<std::string>> master_hosts(Exchange& exchange, const Scope& s
       ask_leader(exchange, {.method = "GET", .target = "/state-summary"}, scope.stop);
   if (!summary) return summary.error();
   const auto state = marathon::parse_json(summary->body);
-  const auto members = scope.client.members().get();
+  const auto members = scope.client.master_api().members().get();
   if (!members) return members.error();
   const std::string leader = state ? text_of(*state, "hostname") : std::string();
   std::vector<std::string> hosts;
@@ -87,7 +87,8 @@ Result<HttpResponse> respond_here(Exchange& exchange, const Scope& scope) {
                          "application/vnd.dcos.capabilities+json;charset=utf-8;version=v1");
   }
   if (path == "/pkgpanda/active.buildinfo.full.json") {  // Clients learn here whether to log in.
-    if (const auto members = scope.client.members().get(); !members) return members.error();
+    if (const auto members = scope.client.master_api().members().get(); !members)
+      return members.error();
     return json_response(Json::object());
   }
   return Error{Errc::not_found,

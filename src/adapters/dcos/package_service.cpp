@@ -93,7 +93,7 @@ class PackageRequest {
         {"search", &PackageRequest::search},
         {"uninstall", &PackageRequest::uninstall}};
     // Only callers who may list services see the catalog.
-    auto services = scope_.client.services().get();
+    auto services = scope_.client.service_api().list().get();
     if (!services) return services.error();
     services_ = *std::move(services);
     const auto found = actions.find(action);
@@ -251,7 +251,7 @@ class PackageRequest {
       if (auto stored = store_password(qualified_name(job_.project, secret.name)); !stored)
         return stored;
     }
-    const auto deployed = scope_.client.deploy(job_, {.expected_revision = 0}).get();
+    const auto deployed = scope_.client.service_api().deploy(job_, {.expected_revision = 0}).get();
     return deployed ? Result<void>() : deployed.error();
   }
 
@@ -259,12 +259,13 @@ class PackageRequest {
     std::string password = text_of(member_of(member_of(body_, "options"), name_), "password");
     ChangeOptions change;
     if (password.empty()) {
-      if (scope_.client.secret(secret).get()) return {};
+      if (scope_.client.secret_api().get(secret).get()) return {};
       runtime::Host& host = ClientAccess::host_of(scope_.client);
       password = hex_of(host.random_seed()) + hex_of(host.random_seed());
       change.expected_revision = 0;
     }
-    const auto stored = scope_.client.set_secret(secret, Bytes(std::move(password)), change).get();
+    const auto stored =
+        scope_.client.secret_api().set(secret, Bytes(std::move(password)), change).get();
     return stored ? Result<void>() : stored.error();
   }
 
@@ -302,9 +303,10 @@ class PackageRequest {
     Json results = Json::array();
     std::vector<Op<DeploymentProgress>> removals;
     for (const Installation& one : *installed) {
-      const auto removal = scope_.client.remove_service(one.service).get();
+      const auto removal = scope_.client.service_api().remove(one.service).get();
       if (!removal) return removal.error();
-      removals.push_back(scope_.client.with({.timeout = uninstall_wait_max}).wait(*removal));
+      removals.push_back(
+          scope_.client.with({.timeout = uninstall_wait_max}).service_api().wait(*removal));
       results.push_back({{"packageName", one.package},
                          {"packageVersion", one.version},
                          {"appId", app_id_of(one.service)},
@@ -325,7 +327,7 @@ class PackageRequest {
     std::vector<Op<JobSpec>> specs;
     for (std::size_t i = 0; i < services_.size(); ++i) {
       while (specs.size() < std::min(services_.size(), i + spec_reads_max))
-        specs.push_back(scope_.client.service_spec(services_[specs.size()].name));
+        specs.push_back(scope_.client.service_api().spec(services_[specs.size()].name));
       const auto job = specs[i].get();
       if (!job && (job.error().code == Errc::not_found || job.error().code == Errc::permission))
         continue;

@@ -32,7 +32,7 @@ ChangeOptions Call::once(const std::string& step) const {
 Result<EcsCluster> open_cluster(const Call& call, const std::string& name_or_arn) {
   const std::string name =
       name_or_arn.empty() ? std::string(default_project) : last_part(name_or_arn);
-  const auto project = call.client.project(label_of(name)).get();
+  const auto project = call.client.project_api().get(label_of(name)).get();
   if (!project && project.error().code != Errc::not_found) return project.error();
   if (!project || project->state == ProjectState::removed ||
       project->notes.contains(definitions_note))
@@ -90,7 +90,7 @@ Result<void> admit_launch(const EcsCluster& cluster, Launch& launch) {
     return dropped.error();
   TaskSettings& settings = launch.job.stages.front().settings;
   if (launch.required_volumes.empty() && settings.colocate.empty()) return {};
-  const auto list = cluster.client.volumes().get();
+  const auto list = cluster.client.volume_api().list().get();
   if (!list) return launch.required_volumes.empty() ? Result<void>() : list.error();
   std::map<std::string, std::size_t> copies;
   for (const VolumeInfo& one : list->volumes) copies[one.name] += one.is_stale ? 0 : 1;

@@ -12,10 +12,10 @@ bool may_exist(const Client& client, const std::string& key) {
     return result || result.error().code != Errc::not_found;
   };
   const std::string id = last_part(key);
-  if (key.starts_with("service/")) return is_known(client.service(id).get());
-  if (key.starts_with("container-instance/")) return is_known(client.agent(id).get());
-  if (id.find('.') != id.npos) return is_known(client.task(id).get());
-  return is_known(client.job(job_of_task(id)).get());
+  if (key.starts_with("service/")) return is_known(client.service_api().get(id).get());
+  if (key.starts_with("container-instance/")) return is_known(client.agent_api().get(id).get());
+  if (id.find('.') != id.npos) return is_known(client.task_api().get(id).get());
+  return is_known(client.job_api().get(job_of_task(id)).get());
 }
 
 void expire_records(hosting::Records& records, WallTime now,

@@ -1,4 +1,5 @@
-// The position of a reader in the stream of changes, for `EventStream` and `Client::events`. Pure.
+// The position of a reader in the stream of changes, for `EventStream` and `MonitoringApi::events`.
+// Pure.
 #pragma once
 
 #include <chrono>

@@ -23,7 +23,7 @@ struct NewRoot {
 // `previous` endorses the new CA; it is null for the first.
 Result<NewRoot> make_root(SecretBox*, const SealedKey* previous, WallTime now);
 Root root_of(const std::string& certificate);
-// See `Client::import_authority`.
+// See `AuthorityApi::import_existing`.
 Result<AuthorityRecord> import_authority(SecretBox*, const std::string& certificates,
                                          const std::string& key, WallTime now);
 

@@ -14,7 +14,7 @@ namespace cluster {
 
 // Returns why no agent that runs images supports `host_users`. Empty: one does, or it is unknown.
 inline std::string why_no_host_users(const Client& client) {
-  const auto agents = client.agents().get();
+  const auto agents = client.agent_api().list().get();
   std::string why;
   if (!agents) return why;
   for (const AgentInfo& agent : *agents) {
@@ -36,7 +36,7 @@ inline Result<std::string> drop_forbidden_host_users(const Client& client, JobSp
     const PermissionOptions scope{.role = stage.settings.role, .job = job.name, .user = "root"};
     std::string why;
     for (const std::string right : {"run-as", "host"}) {
-      const auto check = client.check_permission(right, scope).get();
+      const auto check = client.access_api().check(right, scope).get();
       if (!check) return check.error();
       if (check->is_allowed) continue;
       why = "host_users needs the permission " + right +

@@ -145,30 +145,30 @@ Op<GrantRecord> edit_grant(Call call, GrantEdit edit, GrantRecord change, Change
 
 namespace cluster {
 
-Op<std::vector<GrantRecord>> Client::grants() const {
-  return calls::start(*this, calls::list_grants);
+Op<std::vector<GrantRecord>> Client::AccessApi::list_grants() const {
+  return calls::start(client_, calls::list_grants);
 }
 
-Op<GrantRecord> Client::grant(std::string principal, std::vector<std::string> rights,
-                              GrantOptions scope, ChangeOptions options) const {
+Op<GrantRecord> Client::AccessApi::grant(std::string principal, std::vector<std::string> rights,
+                                         GrantOptions scope, ChangeOptions options) const {
   return calls::start(
-      *this, calls::edit_grant, calls::GrantEdit::add,
+      client_, calls::edit_grant, calls::GrantEdit::add,
       calls::grant_record(std::move(principal), std::move(rights), std::move(scope)),
       std::move(options));
 }
 
-Op<GrantRecord> Client::set_grant(std::string principal, std::vector<std::string> rights,
-                                  GrantOptions scope, ChangeOptions options) const {
+Op<GrantRecord> Client::AccessApi::set_grant(std::string principal, std::vector<std::string> rights,
+                                             GrantOptions scope, ChangeOptions options) const {
   return calls::start(
-      *this, calls::edit_grant, calls::GrantEdit::replace,
+      client_, calls::edit_grant, calls::GrantEdit::replace,
       calls::grant_record(std::move(principal), std::move(rights), std::move(scope)),
       std::move(options));
 }
 
-Op<GrantRecord> Client::revoke(std::string principal, std::vector<std::string> rights,
-                               GrantOptions scope, ChangeOptions options) const {
+Op<GrantRecord> Client::AccessApi::revoke(std::string principal, std::vector<std::string> rights,
+                                          GrantOptions scope, ChangeOptions options) const {
   return calls::start(
-      *this, calls::edit_grant, calls::GrantEdit::remove,
+      client_, calls::edit_grant, calls::GrantEdit::remove,
       calls::grant_record(std::move(principal), std::move(rights), std::move(scope)),
       std::move(options));
 }

@@ -31,8 +31,8 @@ Op<PermissionCheck> check_host_right(Call call, AccessObject object) {
 
 namespace cluster {
 
-Op<HostPrivilegeReport> Client::host_privileges() const {
-  return calls::start(*this, calls::get_host_privileges);
+Op<HostPrivilegeReport> Client::AccessApi::host_privileges() const {
+  return calls::start(client_, calls::get_host_privileges);
 }
 
 }  // namespace cluster

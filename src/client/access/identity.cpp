@@ -133,36 +133,38 @@ Op<std::vector<AuditEntry>> read_audit(Call call, AuditOptions filter) {
 
 namespace cluster {
 
-Op<CallerInfo> Client::who_am_i() const { return calls::start(*this, calls::get_caller); }
+Op<CallerInfo> Client::AccessApi::who_am_i() const {
+  return calls::start(client_, calls::get_caller);
+}
 
-Op<PermissionCheck> Client::check_permission(std::string right, PermissionOptions scope) const {
+Op<PermissionCheck> Client::AccessApi::check(std::string right, PermissionOptions scope) const {
   const bool is_cluster_wide =
       right == "keys" || right == "members" || right == "permissions" || right == "ingress";
-  if (!project_.empty() && !is_cluster_wide)
-    scope.job = qualified_name(project_, scope.job.empty() ? "*" : scope.job);
-  return calls::start(*this, calls::check_own_permission, std::move(right), std::move(scope));
+  if (!client_.project_.empty() && !is_cluster_wide)
+    scope.job = qualified_name(client_.project_, scope.job.empty() ? "*" : scope.job);
+  return calls::start(client_, calls::check_own_permission, std::move(right), std::move(scope));
 }
 
-Op<std::vector<TokenInfo>> Client::tokens() const {
-  return calls::start(*this, calls::list_tokens);
+Op<std::vector<TokenInfo>> Client::AccessApi::list_tokens() const {
+  return calls::start(client_, calls::list_tokens);
 }
 
-Op<NewToken> Client::create_token(TokenOptions settings, ChangeOptions options) const {
-  return calls::start(*this, calls::issue_token, std::move(settings), std::move(options));
+Op<NewToken> Client::AccessApi::create_token(TokenOptions settings, ChangeOptions options) const {
+  return calls::start(client_, calls::issue_token, std::move(settings), std::move(options));
 }
 
-Op<void> Client::remove_grant(std::string id, ChangeOptions options) const {
-  return calls::start(*this, calls::apply_change, wire::RemoveGrantRequest{std::move(id)},
+Op<void> Client::AccessApi::remove_grant(std::string id, ChangeOptions options) const {
+  return calls::start(client_, calls::apply_change, wire::RemoveGrantRequest{std::move(id)},
                       std::move(options));
 }
 
-Op<void> Client::remove_token(std::string id, ChangeOptions options) const {
-  return calls::start(*this, calls::apply_change, wire::RemoveTokenRequest{std::move(id)},
+Op<void> Client::AccessApi::remove_token(std::string id, ChangeOptions options) const {
+  return calls::start(client_, calls::apply_change, wire::RemoveTokenRequest{std::move(id)},
                       std::move(options));
 }
 
-Op<std::vector<AuditEntry>> Client::audit(AuditOptions filter) const {
-  return calls::start(*this, calls::read_audit, std::move(filter));
+Op<std::vector<AuditEntry>> Client::AccessApi::audit(AuditOptions filter) const {
+  return calls::start(client_, calls::read_audit, std::move(filter));
 }
 
 }  // namespace cluster

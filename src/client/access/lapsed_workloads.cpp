@@ -40,8 +40,8 @@ Op<std::vector<Finding>> check_lapsed_workloads(Call call) {
 
 namespace cluster {
 
-Op<std::vector<LapsedWorkload>> Client::lapsed_workloads() const {
-  return calls::start(*this, calls::get_lapsed_workloads);
+Op<std::vector<LapsedWorkload>> Client::AccessApi::lapsed_workloads() const {
+  return calls::start(client_, calls::get_lapsed_workloads);
 }
 
 }  // namespace cluster

@@ -22,12 +22,12 @@ Op<void> send_share_change(Call call, ShareChange change, ChangeOptions options)
 
 namespace cluster {
 
-Op<LimitList> Client::limits(LimitListOptions filter) const {
-  return calls::start(*this, calls::get_limit_list, std::move(filter));
+Op<LimitList> Client::ProjectApi::limits(LimitListOptions filter) const {
+  return calls::start(client_, calls::get_limit_list, std::move(filter));
 }
 
-Op<void> Client::set_shares(ShareChange change, ChangeOptions options) const {
-  return calls::start(*this, calls::send_share_change, std::move(change), std::move(options));
+Op<void> Client::ProjectApi::set_shares(ShareChange change, ChangeOptions options) const {
+  return calls::start(client_, calls::send_share_change, std::move(change), std::move(options));
 }
 
 }  // namespace cluster

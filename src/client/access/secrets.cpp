@@ -102,35 +102,35 @@ Result<void> check_secret_name(const std::string& name) {
   return Error{Errc::invalid_argument, std::move(problem)};
 }
 
-Op<std::vector<SecretInfo>> Client::secrets() const {
-  return calls::start(*this, calls::list_secrets);
+Op<std::vector<SecretInfo>> Client::SecretApi::list() const {
+  return calls::start(client_, calls::list_secrets);
 }
 
-Op<SecretInfo> Client::secret(std::string name) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::get_secret, std::move(name));
+Op<SecretInfo> Client::SecretApi::get(std::string name) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::get_secret, std::move(name));
 }
 
-Op<SecretInfo> Client::set_secret(std::string name, Bytes value, ChangeOptions options) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::store_secret,
+Op<SecretInfo> Client::SecretApi::set(std::string name, Bytes value, ChangeOptions options) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::store_secret,
                       wire::SetSecretRequest{std::move(name), std::move(value)},
                       std::move(options));
 }
 
-Op<void> Client::remove_secret(std::string name, ChangeOptions options) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::apply_change, wire::RemoveSecretRequest{std::move(name)},
+Op<void> Client::SecretApi::remove(std::string name, ChangeOptions options) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::apply_change, wire::RemoveSecretRequest{std::move(name)},
                       std::move(options));
 }
 
-Op<std::vector<std::string>> Client::jobs_using_secret(std::string name) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::find_secret_users, std::move(name));
+Op<std::vector<std::string>> Client::SecretApi::jobs_using(std::string name) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::find_secret_users, std::move(name));
 }
 
-Op<std::vector<SecretInfo>> Client::reseal_secrets() const {
-  return calls::start(*this, calls::reseal_all_secrets);
+Op<std::vector<SecretInfo>> Client::SecretApi::reseal() const {
+  return calls::start(client_, calls::reseal_all_secrets);
 }
 
 }  // namespace cluster

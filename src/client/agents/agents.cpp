@@ -293,106 +293,106 @@ Op<void> await_idle_framework(Call call, FrameworkId id) {
 
 namespace cluster {
 
-Op<std::vector<AgentInfo>> Client::agents() const {
-  return calls::start(*this, calls::list_agents);
+Op<std::vector<AgentInfo>> Client::AgentApi::list() const {
+  return calls::start(client_, calls::list_agents);
 }
 
-Op<AgentInfo> Client::agent(std::string agent) const {
-  return calls::start(*this, calls::get_agent, std::move(agent));
+Op<AgentInfo> Client::AgentApi::get(std::string agent) const {
+  return calls::start(client_, calls::get_agent, std::move(agent));
 }
 
-Op<AgentInfo> Client::drain_agent(std::string agent, ChangeOptions options) const {
-  return drain_agent_within(std::move(agent), Duration(), std::move(options));
+Op<AgentInfo> Client::AgentApi::drain(std::string agent, ChangeOptions options) const {
+  return drain_within(std::move(agent), Duration(), std::move(options));
 }
 
-Op<AgentInfo> Client::drain_agent_within(std::string agent, Duration deadline,
-                                         ChangeOptions options) const {
+Op<AgentInfo> Client::AgentApi::drain_within(std::string agent, Duration deadline,
+                                             ChangeOptions options) const {
   wire::AdminBody request = wire::ChangeAgentRequest{
       .to = AgentRecord::Service::draining, .drain_seconds = wire::drain_seconds_of(deadline)};
-  return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
+  return calls::start(client_, calls::change_agent, std::move(agent), std::move(request),
                       std::move(options));
 }
 
-Op<DrainStatus> Client::drain_status(std::string agent) const {
-  return calls::start(*this, calls::get_drain_status, std::move(agent), true);
+Op<DrainStatus> Client::AgentApi::drain_status(std::string agent) const {
+  return calls::start(client_, calls::get_drain_status, std::move(agent), true);
 }
 
-Op<DrainStatus> Client::wait_until_drained(std::string agent) const {
-  return calls::start(*this, calls::wait_for_drain, std::move(agent));
+Op<DrainStatus> Client::AgentApi::wait_until_drained(std::string agent) const {
+  return calls::start(client_, calls::wait_for_drain, std::move(agent));
 }
 
-Op<AgentInfo> Client::deactivate_agent(std::string agent, ChangeOptions options) const {
+Op<AgentInfo> Client::AgentApi::deactivate(std::string agent, ChangeOptions options) const {
   wire::AdminBody request = wire::ChangeAgentRequest{.to = AgentRecord::Service::deactivated};
-  return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
+  return calls::start(client_, calls::change_agent, std::move(agent), std::move(request),
                       std::move(options));
 }
 
-Op<AgentInfo> Client::activate_agent(std::string agent, ChangeOptions options) const {
+Op<AgentInfo> Client::AgentApi::activate(std::string agent, ChangeOptions options) const {
   wire::AdminBody request = wire::ChangeAgentRequest{.to = AgentRecord::Service::active};
-  return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
+  return calls::start(client_, calls::change_agent, std::move(agent), std::move(request),
                       std::move(options));
 }
 
-Op<AgentInfo> Client::label_agent(std::string agent, AgentLabelChange change,
-                                  ChangeOptions options) const {
+Op<AgentInfo> Client::AgentApi::label(std::string agent, AgentLabelChange change,
+                                      ChangeOptions options) const {
   wire::AdminBody request = wire::ChangeAgentRequest{.to = std::move(change)};
-  return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
+  return calls::start(client_, calls::change_agent, std::move(agent), std::move(request),
                       std::move(options));
 }
 
-Op<AgentInfo> Client::schedule_maintenance(std::string agent, MaintenanceWindow window,
-                                           ChangeOptions options) const {
+Op<AgentInfo> Client::AgentApi::schedule_maintenance(std::string agent, MaintenanceWindow window,
+                                                     ChangeOptions options) const {
   wire::AdminBody request = wire::ChangeAgentRequest{.to = std::optional(window)};
-  return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
+  return calls::start(client_, calls::change_agent, std::move(agent), std::move(request),
                       std::move(options));
 }
 
-Op<AgentInfo> Client::cancel_maintenance(std::string agent, ChangeOptions options) const {
+Op<AgentInfo> Client::AgentApi::cancel_maintenance(std::string agent, ChangeOptions options) const {
   wire::AdminBody request = wire::ChangeAgentRequest{.to = wire::ChangeAgentRequest::Window()};
-  return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
+  return calls::start(client_, calls::change_agent, std::move(agent), std::move(request),
                       std::move(options));
 }
 
-Op<AgentInfo> Client::remove_agent(std::string agent, ChangeOptions options) const {
+Op<AgentInfo> Client::AgentApi::remove(std::string agent, ChangeOptions options) const {
   wire::AdminBody request = wire::ChangeAgentRequest{.to = wire::ChangeAgentRequest::Gone()};
   if (options.force)
     request = wire::ChangeAgentRequest{.to = wire::ChangeAgentRequest::GoneWithVolumes()};
-  return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
+  return calls::start(client_, calls::change_agent, std::move(agent), std::move(request),
                       std::move(options));
 }
 
-Op<void> Client::stop_agent(std::string agent, StopAgentOptions stop) const {
-  return calls::start(*this, calls::stop_agent_process, std::move(agent), stop);
+Op<void> Client::AgentApi::stop(std::string agent, StopAgentOptions stop) const {
+  return calls::start(client_, calls::stop_agent_process, std::move(agent), stop);
 }
 
-Op<AgentInfo> Client::reserve_resources(std::string agent, Reservation reservation,
-                                        ChangeOptions options) const {
+Op<AgentInfo> Client::RoleApi::reserve_resources(std::string agent, Reservation reservation,
+                                                 ChangeOptions options) const {
   wire::AdminBody request = wire::ChangeReservationRequest{.kind = OperationRecord::Kind::reserve,
                                                            .reservation = std::move(reservation)};
-  return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
+  return calls::start(client_, calls::change_agent, std::move(agent), std::move(request),
                       std::move(options));
 }
 
-Op<AgentInfo> Client::unreserve_resources(std::string agent, Reservation reservation,
-                                          ChangeOptions options) const {
+Op<AgentInfo> Client::RoleApi::unreserve_resources(std::string agent, Reservation reservation,
+                                                   ChangeOptions options) const {
   wire::AdminBody request = wire::ChangeReservationRequest{.kind = OperationRecord::Kind::unreserve,
                                                            .reservation = std::move(reservation)};
-  return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
+  return calls::start(client_, calls::change_agent, std::move(agent), std::move(request),
                       std::move(options));
 }
 
-Op<std::vector<FrameworkInfo>> Client::frameworks() const {
-  return calls::start(*this, calls::list_frameworks);
+Op<std::vector<FrameworkInfo>> Client::FrameworkApi::list() const {
+  return calls::start(client_, calls::list_frameworks);
 }
 
-Op<void> Client::remove_framework(std::string framework, ChangeOptions options) const {
-  return calls::start(*this, calls::apply_change,
+Op<void> Client::FrameworkApi::remove(std::string framework, ChangeOptions options) const {
+  return calls::start(client_, calls::apply_change,
                       wire::RemoveFrameworkRequest{FrameworkId(std::move(framework))},
                       std::move(options));
 }
 
-Op<void> Client::wait_for_framework_tasks(std::string framework) const {
-  return calls::start(*this, calls::await_idle_framework, FrameworkId(std::move(framework)));
+Op<void> Client::FrameworkApi::wait_for_tasks(std::string framework) const {
+  return calls::start(client_, calls::await_idle_framework, FrameworkId(std::move(framework)));
 }
 
 }  // namespace cluster

@@ -151,46 +151,48 @@ Op<AgentReservation> create_reservation(Call call, BookingRecord booking, Change
 
 namespace cluster {
 
-Op<std::vector<RoleInfo>> Client::roles(RoleListOptions filter) const {
-  return calls::start(*this, calls::list_roles, std::move(filter.role));
+Op<std::vector<RoleInfo>> Client::RoleApi::list(RoleListOptions filter) const {
+  return calls::start(client_, calls::list_roles, std::move(filter.role));
 }
 
-Op<RoleInfo> Client::role(std::string role) const {
-  return calls::start(*this, calls::get_role, std::move(role));
+Op<RoleInfo> Client::RoleApi::get(std::string role) const {
+  return calls::start(client_, calls::get_role, std::move(role));
 }
 
-Op<RoleInfo> Client::set_weight(std::string role, double weight, ChangeOptions options) const {
+Op<RoleInfo> Client::RoleApi::set_weight(std::string role, double weight,
+                                         ChangeOptions options) const {
   const RoleInfo requested{.name = std::move(role), .weight = Scalar::from_double(weight)};
-  return calls::start(*this, calls::change_role, calls::weight_request(requested), requested,
+  return calls::start(client_, calls::change_role, calls::weight_request(requested), requested,
                       std::move(options));
 }
 
-Op<RoleInfo> Client::set_quota(std::string role, QuotaChange quota, ChangeOptions options) const {
+Op<RoleInfo> Client::RoleApi::set_quota(std::string role, QuotaChange quota,
+                                        ChangeOptions options) const {
   RoleInfo requested{.name = std::move(role),
                      .class_max = quota.class_max.value_or(TaskClass::standard),
                      .priority_max = quota.priority_max};
   if (quota.guarantee) requested.guarantee = std::move(*quota.guarantee);
   if (quota.limit) requested.limit = std::move(*quota.limit);
   auto request = calls::quota_request(requested, quota, options.force);
-  return calls::start(*this, calls::change_role, std::move(request), std::move(requested),
+  return calls::start(client_, calls::change_role, std::move(request), std::move(requested),
                       std::move(options));
 }
 
-Op<void> Client::remove_quota(std::string role, ChangeOptions options) const {
-  return calls::start(*this, calls::apply_change, calls::quota_removal(std::move(role)),
+Op<void> Client::RoleApi::remove_quota(std::string role, ChangeOptions options) const {
+  return calls::start(client_, calls::apply_change, calls::quota_removal(std::move(role)),
                       std::move(options));
 }
 
-Op<void> Client::remove_role(std::string role, ChangeOptions options) const {
-  return calls::start(*this, calls::reset_role, std::move(role), std::move(options));
+Op<void> Client::RoleApi::remove(std::string role, ChangeOptions options) const {
+  return calls::start(client_, calls::reset_role, std::move(role), std::move(options));
 }
 
-Op<std::vector<AgentReservation>> Client::reservations(RoleListOptions filter) const {
-  return calls::start(*this, calls::list_reservations, std::move(filter.role));
+Op<std::vector<AgentReservation>> Client::RoleApi::list_reservations(RoleListOptions filter) const {
+  return calls::start(client_, calls::list_reservations, std::move(filter.role));
 }
 
-Op<AgentReservation> Client::reserve_agents(AgentReservationSpec spec,
-                                            ChangeOptions options) const {
+Op<AgentReservation> Client::RoleApi::reserve_agents(AgentReservationSpec spec,
+                                                     ChangeOptions options) const {
   BookingRecord booking{.name = std::move(spec.name),
                         .role = std::move(spec.role),
                         .from = spec.begins.value_or(WallTime()),
@@ -198,12 +200,12 @@ Op<AgentReservation> Client::reserve_agents(AgentReservationSpec spec,
                         .count = spec.count,
                         .resources = spec.resources.to_string(),
                         .attributes = std::move(spec.attributes)};
-  return calls::start(*this, calls::create_reservation, std::move(booking), std::move(options));
+  return calls::start(client_, calls::create_reservation, std::move(booking), std::move(options));
 }
 
-Op<void> Client::remove_reservation(std::string name, ChangeOptions options) const {
+Op<void> Client::RoleApi::remove_reservation(std::string name, ChangeOptions options) const {
   wire::ChangeBookingRequest request{.booking = {.name = std::move(name)}, .is_removal = true};
-  return calls::start(*this, calls::apply_change, std::move(request), std::move(options));
+  return calls::start(client_, calls::apply_change, std::move(request), std::move(options));
 }
 
 Result<WallTime> parse_future_time(const std::string& text, const std::string& time_zone,

@@ -202,8 +202,8 @@ Result<std::vector<AgentInfo>> change_site(const Call& scoped, const std::string
 
 namespace cluster {
 
-Op<std::vector<AgentInfo>> Client::drain_agents(std::string attribute,
-                                                DrainAgentsOptions options) const {
+Op<std::vector<AgentInfo>> Client::AgentApi::drain_matching(std::string attribute,
+                                                            DrainAgentsOptions options) const {
   const std::string within =
       options.deadline == Duration() ? "" : std::to_string(options.deadline.count());
   const auto key = calls::call_key(options.idempotency_key, "drain_agents" + within, attribute,
@@ -212,12 +212,12 @@ Op<std::vector<AgentInfo>> Client::drain_agents(std::string attribute,
       [key, site = std::move(attribute), drain = std::move(options)](const calls::Call& call) {
         return calls::change_site(call, site, drain, key);
       };
-  return calls::start(*this, calls::once<std::vector<AgentInfo>>, key,
+  return calls::start(client_, calls::once<std::vector<AgentInfo>>, key,
                       [work](const calls::Call& call) { return calls::run_on_thread(call, work); });
 }
 
-Op<std::vector<AgentInfo>> Client::activate_agents(std::string attribute) const {
-  return calls::start_on_thread(*this, calls::change_site, std::move(attribute), std::nullopt,
+Op<std::vector<AgentInfo>> Client::AgentApi::activate_matching(std::string attribute) const {
+  return calls::start_on_thread(client_, calls::change_site, std::move(attribute), std::nullopt,
                                 calls::CallKey());
 }
 

@@ -82,7 +82,7 @@ Result<std::set<std::string>> anonymous_volumes_of(const ApplicationRun& run, co
   auto paths = declared_image_volumes(run, job);
   if (!paths) return paths;
   const TaskSettings& tasks = job.stages.front().settings;
-  const auto deployed = run.client.service_spec(job.name).get();
+  const auto deployed = run.client.service_api().spec(job.name).get();
   if (!deployed && deployed.error().code != Errc::not_found) return deployed.error();
   if (deployed && paths->empty()) {
     for (const VolumeMount& mount : deployed->stages.front().settings.volumes)
@@ -109,7 +109,7 @@ bool is_volume_of_any_instance(const std::set<std::string>& first, const std::st
 Result<KnownVolumes> volumes_for_renewal(const ApplicationRun& run) {
   auto known = learn_volumes(run.call);
   if (!known) return known;
-  const auto agents = run.client.agents().get();
+  const auto agents = run.client.agent_api().list().get();
   if (!agents) return agents.error();
   for (const AgentInfo& agent : *agents) {
     const auto is_its = [&](const VolumesOfAgent& one) { return one.agent.id == agent.id; };
@@ -149,16 +149,16 @@ Result<void> check_replaceable(const ApplicationRun& run, const ApplicationJob& 
 
 // Scaling down would let a failed deployment return to a version whose data is gone.
 Result<void> remove_for_renewal(const Client& client, const std::string& service) {
-  const auto removal = client.remove_service(service).get();
+  const auto removal = client.service_api().remove(service).get();
   if (!removal) return removal.error().code == Errc::not_found ? Result<void>() : removal.error();
-  const auto gone = client.wait(*removal).get();
+  const auto gone = client.service_api().wait(*removal).get();
   return gone ? Result<void>() : gone.error();
 }
 
 }  // namespace
 
 Result<std::set<std::string>> added_image_volumes(const Client& client, const JobSpec& job) {
-  const auto plan = client.plan(job).get();
+  const auto plan = client.job_api().plan(job).get();
   if (!plan) return plan.error();
   std::vector<std::string> paths;
   for (const SpecChange& change : plan->changes) {
@@ -238,7 +238,7 @@ Result<void> renew_anonymous_volumes(ApplicationRun& run) {
     for (const VolumePlace& place : by_service[service]) {
       if (auto stopped = remove_for_renewal(run.client, service); !stopped) return stopped;
       const auto deleted =
-          run.client.remove_volume(place.row.name, {.agent = place.agent.id.value()}).get();
+          run.client.volume_api().remove(place.row.name, {.agent = place.agent.id.value()}).get();
       if (!deleted) return deleted.error();
       run.report({.name = service, .text = "deleted the volume " + place.row.name});
     }

@@ -62,7 +62,7 @@ Result<BatchStart> start_batch(ApplicationRun& run, const ApplicationJob& job, J
     const bool has_moved = has_moved_image(run, job);
     if (!has_moved && note.starts_with(prefix + "succeeded "))
       return BatchStart{State::unchanged, run.key(id)};
-    const auto earlier = run.client.job(id).get();
+    const auto earlier = run.client.job_api().get(id).get();
     if (!earlier && earlier.error().code != Errc::not_found) return earlier.error();
     const bool is_same = note.starts_with(prefix) && !is_service && !has_moved;
     if (earlier) {
@@ -75,7 +75,8 @@ Result<BatchStart> start_batch(ApplicationRun& run, const ApplicationJob& job, J
         return noted(prefix + "succeeded " + id, {State::unchanged, earlier->id});
       if (*serves) return noted(prefix + id, {State::submitted, earlier->id});
       if (!is_terminal(earlier->state)) {
-        if (auto stopped = run.client.stop_job(earlier->id).get(); !stopped) return stopped.error();
+        if (auto stopped = run.client.job_api().stop(earlier->id).get(); !stopped)
+          return stopped.error();
         return BatchStart{State::stopping};
       }
     } else if (is_same) {
@@ -90,7 +91,7 @@ Result<BatchStart> start_batch(ApplicationRun& run, const ApplicationJob& job, J
   if (!done) return done.error();
   const auto pinned = with_batch_digests(run, job, spec);
   if (!pinned) return pinned.error();
-  const auto batch = run.client.submit(with_group_sizes(run.spec, *pinned)).get();
+  const auto batch = run.client.job_api().submit(with_group_sizes(run.spec, *pinned)).get();
   if (!batch) return batch.error();
   run.report({.name = spec.name, .text = "started as job " + batch->id});
   return BatchStart{State::submitted, batch->id};

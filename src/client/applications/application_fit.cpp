@@ -163,7 +163,7 @@ Result<void> check_agents_suit(ApplicationRun& run) {
       if (job.build) spec->stages[stage].settings.image = built_image_prefix;
       const std::string why = why_no_agent_suits(*spec, stage, agents->rows);
       if (why.empty()) continue;
-      const auto pools = run.client.pools().get();
+      const auto pools = run.client.pool_api().list().get();
       if (pools ? !pools->empty() : !is_feature_missing(pools.error())) return {};
       problems.push_back(
           {Errc::failed,

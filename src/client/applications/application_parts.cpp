@@ -189,7 +189,7 @@ Result<ApplicationParts> data_of_unclaimed_jobs(const ApplicationRun& run) {
   PartsByApplication deployed = jobs_by_application(run);
   for (const std::string& job : deployed[""]) {
     if (!run.foreign_jobs.contains(name_of_part(job))) continue;
-    const auto spec = run.client.service_spec(name_of_part(job)).get();
+    const auto spec = run.client.service_api().spec(name_of_part(job)).get();
     if (!spec && spec.error().code != Errc::not_found) return spec.error();
     if (!spec) continue;
     add_volume_parts(*spec, parts);

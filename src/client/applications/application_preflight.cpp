@@ -64,7 +64,7 @@ class PortPreflight {
     const auto agents = find_local_agents(run_.call);
     if (!agents && is_failover(agents.error())) return agents.error();
     if (agents) agents_ = *agents;
-    const auto services = run_.client.services().get();
+    const auto services = run_.client.service_api().list().get();
     if (!services && is_failover(services.error())) return services.error();
     knows_own_ports_ = services.has_value();
     if (!services) return {};
@@ -191,7 +191,9 @@ Result<ChangePlan> plan_probe(const ApplicationRun& run, const JobSpec& job,
   stage.settings.role = job.stages.front().settings.role;
   std::string name = job.name + "-check";
   while (run.notes.contains(std::string(job_note_prefix) + name)) name += '0';
-  return run.client.plan({.name = name, .kind = JobKind::service, .stages = {stage}}).get();
+  return run.client.job_api()
+      .plan({.name = name, .kind = JobKind::service, .stages = {stage}})
+      .get();
 }
 
 Result<void> provide_application_ports(ApplicationRun& run) { return PortPreflight(run).run(); }

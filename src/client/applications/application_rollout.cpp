@@ -153,8 +153,8 @@ class ApplicationRollout {
   }
 
   Result<void> start_schedule(const JobSpec& spec) {
-    const auto before = client_.schedule(spec.name).get();
-    const auto stored = client_.set_schedule(spec).get();
+    const auto before = client_.schedule_api().get(spec.name).get();
+    const auto stored = client_.schedule_api().set(spec).get();
     if (!stored) return stored.error();
     const bool is_same = before && before->spec == stored->spec;
     finish(spec.name, is_same ? Kind::unchanged : Kind::deployed,
@@ -293,7 +293,7 @@ class ApplicationRollout {
 
   // A program that has served before is no one-time command.
   Result<void> keep_version(const std::string& name, std::uint32_t serving) {
-    const auto cancelled = client_.cancel_deployment(name).get();
+    const auto cancelled = client_.service_api().cancel_deployment(name).get();
     if (!cancelled) return cancelled.error();
     return Error{Errc::failed,
                  fmt::format("the new version has exited, so the service returns to version {} "
@@ -302,15 +302,15 @@ class ApplicationRollout {
   }
 
   Result<void> complete_service(const std::string& name) {
-    const auto removal = client_.remove_service(name).get();
+    const auto removal = client_.service_api().remove(name).get();
     if (!removal) return removal.error();
-    if (auto gone = client_.wait(*removal).get(); !gone) return gone.error();
+    if (auto gone = client_.service_api().wait(*removal).get(); !gone) return gone.error();
     finish(name, Kind::deployed, "exited with code 0, and is not restarted");
     return {};
   }
 
   Result<void> follow_batch(const std::string& name) {
-    const auto job = client_.job(progress_[name].job).get();
+    const auto job = client_.job_api().get(progress_[name].job).get();
     if (!job) return job.error();
     if (job->state == JobState::succeeded) {
       // The note outlasts the job's record.
@@ -356,7 +356,7 @@ class ApplicationRollout {
                                        "interrupt and repeat the deployment",
                                        progress.job)});
     }
-    const auto why = client_.why(progress.job).get();
+    const auto why = client_.job_api().why(progress.job).get();
     if (!why) return tasks;
     for (const std::string& reason : why->reasons) {
       std::string without_numbers = reason;  // Countdowns make no reason new.
@@ -369,7 +369,7 @@ class ApplicationRollout {
 
   std::vector<TaskInfo> tasks_of(const std::string& name) {
     if (progress_[name].job.empty()) return {};
-    auto tasks = client_.tasks({.job = progress_[name].job}).get();
+    auto tasks = client_.task_api().list({.job = progress_[name].job}).get();
     return tasks ? *std::move(tasks) : std::vector<TaskInfo>();
   }
 

@@ -1,4 +1,4 @@
-// The steps of `Client::deploy_application` (ADR 0038). They block a thread of their own.
+// The steps of `ApplicationApi::deploy` (ADR 0038). They block a thread of their own.
 #pragma once
 
 #include <functional>

@@ -26,7 +26,7 @@ void warn_about_default_project(const ApplicationRun& run) {
   const Client client = run.client.with_project(std::string(default_project));
   for (const ApplicationJob& job : run.spec.jobs) {
     const auto& mounts = job.spec.stages.front().settings.volumes;
-    const auto other = client.service_spec(job.spec.name).get();
+    const auto other = client.service_api().spec(job.spec.name).get();
     if (!other) continue;
     for (const VolumeMount& mount : other->stages.front().settings.volumes) {
       if (mount.kind != VolumeKind::persistent ||
@@ -54,7 +54,7 @@ Result<void> open_or_create_project(ApplicationRun& run) {
                              "or take over its services and data with --adopt",
                              spec.project, origin)};
   };
-  auto project = run.client.project(spec.project).get();
+  auto project = run.client.project_api().get(spec.project).get();
   if (!project && (run.options.remove || project.error().code != Errc::not_found))
     return project.error();
   const auto read_project = [&] {
@@ -74,7 +74,7 @@ Result<void> open_or_create_project(ApplicationRun& run) {
     run.is_new_project = !project;
     if (!project) warn_about_default_project(run);
     if (!spec.origin.empty()) settings.notes[origin_note] = spec.origin;
-    project = run.client.create_project(spec.project, settings).get();
+    project = run.client.project_api().create(spec.project, settings).get();
     if (!project && project.error().code == Errc::already_exists) {
       return Error{Errc::already_exists, project.error().context + "; --project names another one"};
     }
@@ -119,7 +119,7 @@ Result<void> check_host_permission(ApplicationRun& run) {
     std::vector<std::string> privileges = host_privileges_of(spec);
     std::erase(privileges, unconfined_privilege);  // The masters confine it.
     if (privileges.empty()) continue;
-    const auto plan = run.client.plan(spec).get();
+    const auto plan = run.client.job_api().plan(spec).get();
     if (!plan && plan.error().reason.value("right") == "host")
       problems.push_back(reasons::reworded(plan.error(), spec.name + ": " + plan.error().context));
   }
@@ -127,7 +127,7 @@ Result<void> check_host_permission(ApplicationRun& run) {
 }
 
 Result<void> read_secret_times(ApplicationRun& run) {
-  const auto secrets = run.client.secrets().get();
+  const auto secrets = run.client.secret_api().list().get();
   if (!secrets) return secrets.error();
   for (const SecretInfo& secret : *secrets) run.secret_times[secret.name] = secret.set_at;
   return {};
@@ -206,19 +206,19 @@ Result<void> outcome_only(const Result<T>& result) {
 // Fails with `not_found` if nothing of the job is active.
 Result<void> find_deployed_job(const Client& client, const std::string& name,
                                const std::string& note) {
-  if (note == "service") return outcome_only(client.service(name).get());
-  if (note == "schedule") return outcome_only(client.schedule(name).get());
-  const auto job = client.job(name).get();
+  if (note == "service") return outcome_only(client.service_api().get(name).get());
+  if (note == "schedule") return outcome_only(client.schedule_api().get(name).get());
+  const auto job = client.job_api().get(name).get();
   if (job && is_terminal(job->state)) return Error{Errc::not_found, name + " has ended"};
   return outcome_only(job);
 }
 
 Result<void> remove_deployed_job(const Client& client, const std::string& name,
                                  const std::string& note) {
-  if (note == "schedule") return client.remove_schedule(name).get();
-  if (note != "service") return outcome_only(client.stop_job(name).get());
-  const auto removal = client.remove_service(name).get();
-  return removal ? outcome_only(client.wait(*removal).get()) : removal.error();
+  if (note == "schedule") return client.schedule_api().remove(name).get();
+  if (note != "service") return outcome_only(client.job_api().stop(name).get());
+  const auto removal = client.service_api().remove(name).get();
+  return removal ? outcome_only(client.service_api().wait(*removal).get()) : removal.error();
 }
 
 // Orphans go first, because a renamed service needs the ports and volumes of the old one.
@@ -277,7 +277,7 @@ Result<void> collect(ApplicationRun& run) {
 // Removes the project that this call has created, unless somebody else has begun to use it.
 void discard_new_project(ApplicationRun& run) {
   const std::string& name = run.spec.project;
-  const auto project = run.client.project(name).get();
+  const auto project = run.client.project_api().get(name).get();
   if (!project) return;
   run.notes = project->notes;
   if (run.has_noted_jobs() || !run.foreign_jobs.empty() ||
@@ -287,8 +287,9 @@ void discard_new_project(ApplicationRun& run) {
   ProjectChange change;
   for (const auto& [key, note] : project->notes) change.notes[key] = "";
   const auto bare =
-      run.client.change_project(name, change, {.expected_revision = project->revision}).get();
-  if (bare && run.client.remove_project(name, {}, {.expected_revision = bare->revision}).get())
+      run.client.project_api().change(name, change, {.expected_revision = project->revision}).get();
+  if (bare &&
+      run.client.project_api().remove(name, {}, {.expected_revision = bare->revision}).get())
     run.report({.text = "removed the empty project " + name});
 }
 
@@ -331,7 +332,8 @@ Result<void> ApplicationRun::set_notes(std::map<std::string, std::string> change
     return notes.contains(note.first) && notes[note.first] == note.second;
   });
   if (changed.empty()) return {};
-  const auto project = client.change_project(spec.project, {.notes = std::move(changed)}).get();
+  const auto project =
+      client.project_api().change(spec.project, {.notes = std::move(changed)}).get();
   if (project) notes = project->notes;
   return outcome_only(project);
 }
@@ -339,7 +341,7 @@ Result<void> ApplicationRun::set_notes(std::map<std::string, std::string> change
 Result<JobSpec> ApplicationRun::deployed_spec(const std::string& service) {
   if (const auto known = deployed_specs.find(service); known != deployed_specs.end())
     return known->second;
-  auto read = client.service_spec(service).get();
+  auto read = client.service_api().spec(service).get();
   if (read || read.error().code == Errc::not_found) deployed_specs.emplace(service, read);
   return read;
 }

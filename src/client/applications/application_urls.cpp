@@ -43,14 +43,15 @@ void report_urls(const ApplicationRun& run, const JobSpec& spec, const std::stri
     run.report({.kind = ApplicationEventKind::url, .name = spec.name, .text = std::move(url)});
   };
   const auto ports = published_ports_of(run.key(spec.name), spec.stages.front().settings.network);
-  const auto tasks = ports.empty() ? std::vector<TaskInfo>() : run.client.tasks({.job = job}).get();
+  const auto tasks =
+      ports.empty() ? std::vector<TaskInfo>() : run.client.task_api().list({.job = job}).get();
   for (const TaskInfo& task : tasks ? *tasks : std::vector<TaskInfo>()) {
     if (task.state != TaskState::running || !task.agent_endpoint) continue;
     for (const PublishedPort& port : ports) show(published_url(task.agent_endpoint->host, port));
     break;
   }
   if (!spec.service_settings.expose) return;
-  const auto routes = run.client.routes({.service = spec.name}).get();
+  const auto routes = run.client.network_api().list_routes({.service = spec.name}).get();
   if (!routes) return;
   for (const IngressRouteInfo& route : *routes) {
     if (!route.host.empty()) {

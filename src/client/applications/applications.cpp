@@ -97,10 +97,10 @@ Result<void> ApplicationSpec::check() const {
   return calls::check_order(jobs);
 }
 
-Stream<ApplicationEvent> Client::deploy_application(ApplicationSpec application,
-                                                    ApplicationOptions options) const {
-  if (application.project.empty()) application.project = project_;
-  const Client scoped = with_project(application.project);
+Stream<ApplicationEvent> Client::ApplicationApi::deploy(ApplicationSpec application,
+                                                        ApplicationOptions options) const {
+  if (application.project.empty()) application.project = client_.project_;
+  const Client scoped = client_.with_project(application.project);
   return calls::stream_work<ApplicationEvent>(scoped, [spec = std::move(application),
                                                        options](const auto& context) {
     calls::CallHost<> host(context.call);

@@ -82,8 +82,8 @@ std::string planned_digest(const ChangePlan& plan, const std::string& tag) {
 Result<void> look_up_through_service(const ApplicationRun& run, TagLookup& lookup) {
   const auto known = run.tags.find(lookup.tag);
   if (known == run.tags.end() || known->second.services.empty()) return {};
-  const auto spec = run.client.service_spec(*known->second.services.begin()).get();
-  const auto plan = spec ? run.client.plan(*spec).get() : spec.error();
+  const auto spec = run.client.service_api().spec(*known->second.services.begin()).get();
+  const auto plan = spec ? run.client.job_api().plan(*spec).get() : spec.error();
   if (!plan) return is_failover(plan.error()) ? plan.error() : Result<void>();
   lookup.digest = planned_digest(*plan, lookup.tag);
   return {};

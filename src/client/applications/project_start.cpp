@@ -1,4 +1,4 @@
-// `Client::start_project`. It undoes a stop, and runs exited services again.
+// `ProjectApi::start`. It undoes a stop, and runs exited services again.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -68,14 +68,14 @@ class ProjectStart {
 
   Result<void> resume_schedules() {
     if (!project_.includes_schedules()) return {};
-    const auto schedules = project_.client.schedules().get();
+    const auto schedules = project_.client.schedule_api().list().get();
     if (!schedules) return schedules.error();
     for (const ScheduleInfo& schedule : *schedules) {
       const std::string name(unqualified_name(schedule.name));
       const std::string key = stopped_schedule_prefix + name;
       if (project_.notes[key].empty()) continue;
       if (schedule.is_paused) {
-        if (const auto done = project_.client.resume_schedule(name).get(); !done)
+        if (const auto done = project_.client.schedule_api().resume(name).get(); !done)
           return done.error();
         project_.result.changed.push_back(name);
       }
@@ -152,7 +152,7 @@ class ProjectStart {
     if (meets_condition(*row, condition)) return true;
     if (intended_count(*row).failed > 0) return failure_of(name);
     if (condition == DependencyCondition::healthy) {
-      const auto tasks = project_.client.tasks({.job = name, .open_only = true}).get();
+      const auto tasks = project_.client.task_api().list({.job = name, .open_only = true}).get();
       if (tasks && std::ranges::any_of(*tasks, is_unhealthy_task))
         return Error{Errc::failed, name + " is unhealthy"};
     }
@@ -166,7 +166,7 @@ class ProjectStart {
   }
 
   Error failure_of(const std::string& name) const {
-    const auto tasks = project_.client.tasks({.job = name}).get();
+    const auto tasks = project_.client.task_api().list({.job = name}).get();
     const TaskInfo* ended = tasks ? last_ended(*tasks) : nullptr;
     return {Errc::failed, name + " has failed" + (ended == nullptr ? "" : cause_suffix(*ended))};
   }
@@ -175,7 +175,8 @@ class ProjectStart {
     const std::string name = plain_service_name(row);
     const auto stop = stop_of_service(row.record);
     if (!must_start(row) || (!stop && is_deploying(row.record))) return {};
-    const auto done = (stop ? project_.client.scale(name, stop->instances) : run_again(row)).get();
+    const auto done =
+        (stop ? project_.client.service_api().scale(name, stop->instances) : run_again(row)).get();
     if (!done) return done.error();
     project_.result.changed.push_back(name);
     return {};
@@ -188,7 +189,7 @@ class ProjectStart {
     const ServiceVersion* last =
         service.deployment ? find_version(service, service.deployment->to) : nullptr;
     if (last == nullptr || last->number == service.current)
-      return project_.client.restart(service.name);
+      return project_.client.service_api().restart(service.name);
     const auto spec = start(project_.client, get_service_spec, service.name, last->number).get();
     return spec ? start(project_.client, deploy_service, *spec, {}, last->images)
                 : Op<Deployment>::ready(spec.error());
@@ -220,7 +221,7 @@ Result<void> resume_stopped_schedules(ApplicationRun& run) {
   for (const ApplicationJob& job : run.spec.jobs) {
     const std::string key = stopped_schedule_prefix + job.spec.name;
     if (!run.notes.contains(key) || job.spec.name == run.options.one_time) continue;
-    const auto resumed = run.client.resume_schedule(job.spec.name).get();
+    const auto resumed = run.client.schedule_api().resume(job.spec.name).get();
     if (!resumed && resumed.error().code != Errc::not_found) return resumed.error();
     if (auto cleared = run.set_notes({{key, ""}}); !cleared) return cleared;
   }
@@ -231,11 +232,12 @@ Result<void> resume_stopped_schedules(ApplicationRun& run) {
 
 namespace cluster {
 
-Op<ProjectTransition> Client::start_project(std::string name,
-                                            ProjectTransitionOptions options) const {
-  return calls::start_on_thread(*this, calls::start_project_call,
-                                ClientAccess::borrow(*this, options_.cancel).with(options_),
-                                std::move(name), std::move(options));
+Op<ProjectTransition> Client::ProjectApi::start(std::string name,
+                                                ProjectTransitionOptions options) const {
+  return calls::start_on_thread(
+      client_, calls::start_project_call,
+      ClientAccess::borrow(client_, client_.options_.cancel).with(client_.options_),
+      std::move(name), std::move(options));
 }
 
 }  // namespace cluster

@@ -1,4 +1,4 @@
-// `Client::stop_project`. A stopped service is scaled to 0.
+// `ProjectApi::stop`. A stopped service is scaled to 0.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -71,14 +71,15 @@ class ProjectStop {
   // A schedule that was paused before gets no note, so it stays paused after a start.
   Result<void> pause_schedules() {
     if (!project_.includes_schedules()) return {};
-    const auto schedules = project_.client.schedules().get();
+    const auto schedules = project_.client.schedule_api().list().get();
     if (!schedules) return schedules.error();
     for (const ScheduleInfo& schedule : *schedules) {
       const std::string name(unqualified_name(schedule.name));
       if (schedule.is_paused) continue;
       if (auto noted = project_.set_note(stopped_schedule_prefix + name, "true"); !noted)
         return noted;
-      if (const auto done = project_.client.pause_schedule(name).get(); !done) return done.error();
+      if (const auto done = project_.client.schedule_api().pause(name).get(); !done)
+        return done.error();
       project_.result.changed.push_back(name);
     }
     return {};
@@ -92,7 +93,7 @@ class ProjectStop {
       // A simultaneous deployment has replaced the outdated version.
       if (project_.is_interruption() && is_deploying(row.record)) project_.open.erase(name);
       if (project_.open.contains(name) && is_stopped(row)) {
-        const auto tasks = project_.client.tasks({.job = name, .open_only = true}).get();
+        const auto tasks = project_.client.task_api().list({.job = name, .open_only = true}).get();
         if (!tasks) return tasks.error();
         const auto is_late =
             tasks->empty() ? false : sequence_.is_overdue(project_.call, row.record);
@@ -123,7 +124,7 @@ class ProjectStop {
   }
 
   void note_silent_agents() {
-    const auto agents = project_.client.agents().get();
+    const auto agents = project_.client.agent_api().list().get();
     if (!agents) return silent_since_.clear();
     for (const AgentInfo& agent : *agents) {
       if (agent.is_connected || agent.state == AgentPresence::gone) {
@@ -143,9 +144,9 @@ class ProjectStop {
       return since != silent_since_.end() &&
              project_.call.host().now() - since->second >= reconnection_wait;
     };
-    const auto tasks = project_.client.tasks({.job = name, .open_only = true}).get();
+    const auto tasks = project_.client.task_api().list({.job = name, .open_only = true}).get();
     if (!tasks || tasks->empty() || !std::ranges::all_of(*tasks, is_silent)) return false;
-    const auto spec = project_.client.service_spec(name).get();
+    const auto spec = project_.client.service_api().spec(name).get();
     if (!spec) return false;
     const TaskSettings& settings = spec->stages.front().settings;
     return settings.keep_files && settings.unreachable_max == Duration::zero();
@@ -191,11 +192,12 @@ Result<ProjectTransition> stop_for_update(const ApplicationRun& run,
 
 namespace cluster {
 
-Op<ProjectTransition> Client::stop_project(std::string name,
-                                           ProjectTransitionOptions options) const {
-  return calls::start_on_thread(*this, calls::stop_project_call,
-                                ClientAccess::borrow(*this, options_.cancel).with(options_),
-                                std::move(name), std::move(options));
+Op<ProjectTransition> Client::ProjectApi::stop(std::string name,
+                                               ProjectTransitionOptions options) const {
+  return calls::start_on_thread(
+      client_, calls::stop_project_call,
+      ClientAccess::borrow(client_, client_.options_.cancel).with(client_.options_),
+      std::move(name), std::move(options));
 }
 
 }  // namespace cluster

@@ -17,7 +17,7 @@ constexpr Duration agent_return_wait = std::chrono::seconds(5);
 constexpr Duration agent_return_interval = std::chrono::milliseconds(200);
 
 bool may_return_soon(const Client& client, const std::vector<SkippedAgent>& silent) {
-  const auto agents = client.agents().get();
+  const auto agents = client.agent_api().list().get();
   return agents && std::ranges::any_of(*agents, [&](const AgentInfo& one) {
            return one.state == AgentPresence::registered &&
                   std::ranges::count(silent, one.id.value(), &SkippedAgent::agent) > 0;
@@ -27,7 +27,7 @@ bool may_return_soon(const Client& client, const std::vector<SkippedAgent>& sile
 Result<VolumeList> list_project_volumes(ApplicationRun& run) {
   const Time deadline = run.call.host().now() + agent_return_wait;
   for (;;) {
-    auto list = run.client.volumes().get();
+    auto list = run.client.volume_api().list().get();
     if (!list || list->skipped.empty() || run.call.host().now() >= deadline ||
         !may_return_soon(run.client, list->skipped))
       return list;
@@ -40,12 +40,12 @@ Result<VolumeList> list_project_volumes(ApplicationRun& run) {
 Result<bool> has_had_volumes(ApplicationRun& run, const VolumeList& list,
                              const std::string& agent) {
   if (std::ranges::count(list.volumes, agent, &VolumeInfo::agent) > 0) return true;
-  const auto tasks = run.client.tasks({.allow_missing = true}).get();
+  const auto tasks = run.client.task_api().list({.allow_missing = true}).get();
   if (!tasks) return tasks.error();
   std::set<std::string> jobs;
   for (const TaskInfo& task : *tasks) {
     if (task.agent != agent || task.job.empty() || !jobs.insert(task.job).second) continue;
-    const auto spec = run.client.job_spec(task.job).get();
+    const auto spec = run.client.job_api().spec(task.job).get();
     if (!spec && spec.error().code != Errc::not_found) return spec.error();
     if (!spec) continue;
     for (const StageSpec& stage : spec->stages) {

@@ -58,7 +58,7 @@ Result<ChangePlan> plan_application_service(const ApplicationRun& run, const App
 }
 
 Result<Deployment> restart_or_join(const ApplicationRun& run, const ServiceRecord& service) {
-  auto own = run.client.restart(service.name, {.force = run.options.force}).get();
+  auto own = run.client.service_api().restart(service.name, {.force = run.options.force}).get();
   if (own || own.error().code != Errc::invalid_argument) return own;
   const auto row = start(run.client, get_service_row, service.name).get();
   if (!row) return row.error();

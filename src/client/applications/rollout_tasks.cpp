@@ -61,8 +61,8 @@ std::string cause_suffix(const TaskInfo& task) {
 
 Bytes last_output(const Client& client, const TaskInfo& task) {
   std::string log;
-  auto events =
-      client.logs(task.id, {.tail = failure_log_lines, .container = failed_container(task)});
+  auto events = client.task_api().logs(
+      task.id, {.tail = failure_log_lines, .container = failed_container(task)});
   for (auto event = events.next().get(); event && *event && log.size() < failure_log_size_max;
        event = events.next().get()) {
     log += (*event)->data.view();

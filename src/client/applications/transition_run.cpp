@@ -56,7 +56,7 @@ Result<ProjectTransition> TransitionRun::complete(const std::vector<OperationSte
 }
 
 Result<void> TransitionRun::read() {
-  const auto project = client.project(call.project()).get();
+  const auto project = client.project_api().get(call.project()).get();
   if (!project) return project.error();
   if (project->state != ProjectState::active) {
     return Error{Errc::conflict,
@@ -81,7 +81,7 @@ Result<bool> TransitionRun::pause() {
 
 Result<void> TransitionRun::set_note(const std::string& key, const std::string& text) {
   if (notes[key] == text) return {};
-  const auto changed = client.change_project(call.project(), {.notes = {{key, text}}}).get();
+  const auto changed = client.project_api().change(call.project(), {.notes = {{key, text}}}).get();
   if (!changed) return changed.error();
   notes[key] = text;
   return {};

@@ -32,7 +32,7 @@ Result<VolumeNameSet> present_volumes(ApplicationRun& run, const VolumeNameSet& 
   std::set<std::string> jobs;
   for (const ApplicationJob& job : run.spec.jobs) {
     jobs.insert(job.spec.name);
-    const auto service = run.client.service_spec(job.spec.name).get();
+    const auto service = run.client.service_api().spec(job.spec.name).get();
     if (!service && service.error().code != Errc::not_found) return service.error();
     if (service) add_named_volumes(*service, present);
   }

@@ -44,23 +44,24 @@ Op<BackupSchedule> get_backup_schedule(Call call) {
 
 namespace cluster {
 
-Op<BackupSchedule> Client::set_backup_schedule(std::string place, BackupScheduleOptions settings,
-                                               ChangeOptions options) const {
-  return calls::start(*this, calls::set_backup_schedule_call,
+Op<BackupSchedule> Client::BackupApi::set_schedule(std::string place,
+                                                   BackupScheduleOptions settings,
+                                                   ChangeOptions options) const {
+  return calls::start(client_, calls::set_backup_schedule_call,
                       wire::SetBackupScheduleRequest{std::move(place), std::move(settings)},
                       std::move(options));
 }
 
-Op<BackupSchedule> Client::backup_schedule() const {
-  return calls::start(*this, calls::get_backup_schedule);
+Op<BackupSchedule> Client::BackupApi::get_schedule() const {
+  return calls::start(client_, calls::get_backup_schedule);
 }
 
-Op<BackupSchedule> Client::wait(BackupSchedule backup) const {
-  return calls::start(*this, calls::wait_backup_call, std::move(backup));
+Op<BackupSchedule> Client::BackupApi::wait(BackupSchedule backup) const {
+  return calls::start(client_, calls::wait_backup_call, std::move(backup));
 }
 
-Op<void> Client::remove_backup_schedule(ChangeOptions options) const {
-  return calls::start(*this, calls::remove_backup_schedule_call, std::move(options));
+Op<void> Client::BackupApi::remove_schedule(ChangeOptions options) const {
+  return calls::start(client_, calls::remove_backup_schedule_call, std::move(options));
 }
 
 }  // namespace cluster

@@ -141,8 +141,8 @@ MasterBackup master_backup_of(const replog::BackupHead& head, std::uint64_t file
 
 namespace cluster {
 
-Op<MasterBackup> Client::back_up_masters(std::string path) const {
-  return calls::start(*this, calls::take_master_backup, std::move(path));
+Op<MasterBackup> Client::BackupApi::create(std::string path) const {
+  return calls::start(client_, calls::take_master_backup, std::move(path));
 }
 
 }  // namespace cluster

@@ -100,7 +100,8 @@ Result<ContextClient> ContextClient::open(const std::string& name, Duration time
   auto connected =
       Client::connect(impl->runtime, {.masters = credentials->masters(), .timeout = timeout});
   if (!connected) return connected.error();
-  const auto caller = connected->with({.timeout = context_refresh_max}).who_am_i().get();
+  const auto caller =
+      connected->with({.timeout = context_refresh_max}).access_api().who_am_i().get();
   impl->client = connected->with_project(caller ? caller->project : std::string());
   return ContextClient(std::move(impl));
 }

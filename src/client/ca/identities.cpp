@@ -24,7 +24,7 @@ Response<wire::AuthorityAnswer> read_authority(const Call& call, wire::GetAuthor
   return call.ask<wire::AuthorityAnswer>(query);
 }
 
-// Limits the rights to the role and the project, in the same way as `Client::grant`.
+// Limits the rights to the role and the project, in the same way as `AccessApi::grant`.
 Op<void> scope_join_token(Call call, wire::AddJoinTokenRequest* request) {
   if (request->project.empty() && !request->rights.empty() && request->kind == IdentityKind::user)
     request->project = call.project();
@@ -189,51 +189,51 @@ Op<AuthorityInfo> change_authority(Call call, wire::AdminBody request, ChangeOpt
 
 namespace cluster {
 
-Op<NewJoinToken> Client::create_join_token(JoinTokenOptions settings) const {
-  return calls::start(*this, calls::create_join_token_call, std::move(settings));
+Op<NewJoinToken> Client::AuthorityApi::create_join_token(JoinTokenOptions settings) const {
+  return calls::start(client_, calls::create_join_token_call, std::move(settings));
 }
 
-Op<std::vector<JoinTokenInfo>> Client::join_tokens() const {
-  return calls::start(*this, calls::list_join_tokens);
+Op<std::vector<JoinTokenInfo>> Client::AuthorityApi::list_join_tokens() const {
+  return calls::start(client_, calls::list_join_tokens);
 }
 
-Op<void> Client::remove_join_token(std::string id, ChangeOptions options) const {
-  return calls::start(*this, calls::remove_join_token_call,
+Op<void> Client::AuthorityApi::remove_join_token(std::string id, ChangeOptions options) const {
+  return calls::start(client_, calls::remove_join_token_call,
                       wire::RemoveJoinTokenRequest{std::move(id)}, std::move(options));
 }
 
-Op<std::vector<IdentityInfo>> Client::identities() const {
-  return calls::start(*this, calls::list_identities);
+Op<std::vector<IdentityInfo>> Client::AuthorityApi::list_identities() const {
+  return calls::start(client_, calls::list_identities);
 }
 
-Op<std::vector<IdentityInfo>> Client::revoke_identity(std::string name) const {
-  return calls::start(*this, calls::revoke_identities, std::move(name));
+Op<std::vector<IdentityInfo>> Client::AuthorityApi::revoke_identity(std::string name) const {
+  return calls::start(client_, calls::revoke_identities, std::move(name));
 }
 
-Op<AuthorityInfo> Client::authority() const {
-  return calls::start(*this, calls::describe_authority, false);
+Op<AuthorityInfo> Client::AuthorityApi::get() const {
+  return calls::start(client_, calls::describe_authority, false);
 }
 
-Op<AuthorityInfo> Client::configure_authority(AuthoritySettings settings,
-                                              ChangeOptions options) const {
-  return calls::start(*this, calls::change_authority,
+Op<AuthorityInfo> Client::AuthorityApi::configure(AuthoritySettings settings,
+                                                  ChangeOptions options) const {
+  return calls::start(client_, calls::change_authority,
                       wire::ChangeAuthorityRequest{.settings = settings}, std::move(options));
 }
 
-Op<AuthorityInfo> Client::rotate_authority(RotateAuthorityOptions rotation,
-                                           ChangeOptions options) const {
+Op<AuthorityInfo> Client::AuthorityApi::rotate(RotateAuthorityOptions rotation,
+                                               ChangeOptions options) const {
   const wire::ChangeAuthorityRequest request{
       .rotates = true, .disconnects = rotation.disconnect, .is_forced = options.force};
-  return calls::start(*this, calls::change_authority, request, std::move(options));
+  return calls::start(client_, calls::change_authority, request, std::move(options));
 }
 
-Op<AuthorityInfo> Client::wait_until_rotated() const {
-  return calls::start(*this, calls::describe_authority, true);
+Op<AuthorityInfo> Client::AuthorityApi::wait_until_rotated() const {
+  return calls::start(client_, calls::describe_authority, true);
 }
 
-Op<AuthorityInfo> Client::import_authority(std::string certificates, std::string key,
-                                           ChangeOptions options) const {
-  return calls::start(*this, calls::change_authority,
+Op<AuthorityInfo> Client::AuthorityApi::import_existing(std::string certificates, std::string key,
+                                                        ChangeOptions options) const {
+  return calls::start(client_, calls::change_authority,
                       wire::ImportAuthorityRequest{std::move(certificates), std::move(key)},
                       std::move(options));
 }

@@ -21,7 +21,7 @@ std::optional<NodeStatus> ask_local_node(const std::string& directory) {
   Runtime runtime = Runtime::threads({.security = Insecure{}, .deliver_on_node_thread = true});
   const auto client = Client::connect(runtime, {.socket = directory, .timeout = report_timeout});
   if (!client) return std::nullopt;
-  auto status = client->node_status().get();
+  auto status = client->monitoring_api().node_status().get();
   if (!status) return std::nullopt;
   return *std::move(status);
 }

@@ -1,4 +1,4 @@
-// `Client::diagnose`: collects evidence from the masters that respond. It changes nothing.
+// `MonitoringApi::diagnose`: collects evidence from the masters that respond. It changes nothing.
 #include <algorithm>
 #include <utility>
 
@@ -316,8 +316,8 @@ Op<std::vector<Finding>> diagnose_cluster(Call call, DiagnoseOptions query) {
 
 namespace cluster {
 
-Op<std::vector<Finding>> Client::diagnose(DiagnoseOptions query) const {
-  return calls::start(*this, calls::diagnose_cluster, std::move(query));
+Op<std::vector<Finding>> Client::MonitoringApi::diagnose(DiagnoseOptions query) const {
+  return calls::start(client_, calls::diagnose_cluster, std::move(query));
 }
 
 }  // namespace cluster

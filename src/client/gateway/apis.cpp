@@ -176,16 +176,17 @@ Op<OptionalApiInfo> disable_api_call(Call call, std::string name) {
 
 namespace cluster {
 
-Op<std::vector<OptionalApiInfo>> Client::apis() const {
-  return calls::start(*this, calls::apis_call);
+Op<std::vector<OptionalApiInfo>> Client::MasterApi::list_apis() const {
+  return calls::start(client_, calls::apis_call);
 }
 
-Op<OptionalApiInfo> Client::enable_api(std::string name, OptionalApiOptions settings) const {
-  return calls::start(*this, calls::enable_api_call, std::move(name), std::move(settings));
+Op<OptionalApiInfo> Client::MasterApi::enable_api(std::string name,
+                                                  OptionalApiOptions settings) const {
+  return calls::start(client_, calls::enable_api_call, std::move(name), std::move(settings));
 }
 
-Op<OptionalApiInfo> Client::disable_api(std::string name) const {
-  return calls::start(*this, calls::disable_api_call, std::move(name));
+Op<OptionalApiInfo> Client::MasterApi::disable_api(std::string name) const {
+  return calls::start(client_, calls::disable_api_call, std::move(name));
 }
 
 }  // namespace cluster

@@ -42,8 +42,8 @@ Op<LoginLink> make_login_link(Call call, LoginLinkOptions options) {
 }  // namespace
 }  // namespace calls
 
-Op<LoginLink> Client::create_login_link(LoginLinkOptions options) const {
-  return calls::start(*this, calls::make_login_link, std::move(options));
+Op<LoginLink> Client::AccessApi::create_login_link(LoginLinkOptions options) const {
+  return calls::start(client_, calls::make_login_link, std::move(options));
 }
 
 }  // namespace cluster

@@ -1,4 +1,4 @@
-// The core of `Client::search_logs`. It decides what to ask which agent, and merges the lines by
+// The core of `TaskApi::search_logs`. It decides what to ask which agent, and merges the lines by
 // time. It does no IO.
 //
 // Each agent has one request at a time, and each output continues at its offset, so a failed

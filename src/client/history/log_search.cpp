@@ -1,4 +1,4 @@
-// `Client::search_logs`: sends the requests of a `LogMerger`, and tells it about the masters'
+// `TaskApi::search_logs`: sends the requests of a `LogMerger`, and tells it about the masters'
 // tasks.
 #include <memory>
 #include <optional>
@@ -145,9 +145,10 @@ class SearchSource final : public Source<LogBatch> {
 
 namespace cluster {
 
-Stream<LogBatch> Client::search_logs(LogSearchOptions options) const {
-  if (!options.name.empty()) options.name = calls::qualified_task(project_, options.name);
-  return calls::stream<LogBatch>(*this, std::make_shared<calls::SearchSource>(std::move(options)));
+Stream<LogBatch> Client::TaskApi::search_logs(LogSearchOptions options) const {
+  if (!options.name.empty()) options.name = calls::qualified_task(client_.project_, options.name);
+  return calls::stream<LogBatch>(client_,
+                                 std::make_shared<calls::SearchSource>(std::move(options)));
 }
 
 }  // namespace cluster

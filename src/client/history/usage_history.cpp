@@ -121,9 +121,9 @@ Op<AgentPoll> poll_usage_history(Call call, wire::AgentRows agents, wire::GetUsa
 
 namespace cluster {
 
-Op<UsageHistory> Client::usage_history(UsageHistoryOptions options) const {
-  options.job = qualified_name(project_, options.job);
-  return calls::start(*this, calls::usage_history_call, std::move(options));
+Op<UsageHistory> Client::MonitoringApi::usage_history(UsageHistoryOptions options) const {
+  options.job = qualified_name(client_.project_, options.job);
+  return calls::start(client_, calls::usage_history_call, std::move(options));
 }
 
 }  // namespace cluster

@@ -189,17 +189,20 @@ Result<BaseImage> build_base_image(const Call& call, const ImageBuild& build,
 
 namespace cluster {
 
-Op<BuiltImage> Client::store_image(std::string name, std::string layout, std::string digest) const {
-  return calls::start_on_thread(*this, calls::store_held_image, project_, std::move(layout),
+Op<BuiltImage> Client::ImageApi::store(std::string name, std::string layout,
+                                       std::string digest) const {
+  return calls::start_on_thread(client_, calls::store_held_image, client_.project_,
+                                std::move(layout),
                                 BuiltImageName{std::move(name), std::move(digest)});
 }
 
-Op<void> Client::release_image(std::string image) const {
-  return calls::start_on_thread(*this, calls::set_image_hold, project_, std::move(image), false);
+Op<void> Client::ImageApi::release(std::string image) const {
+  return calls::start_on_thread(client_, calls::set_image_hold, client_.project_, std::move(image),
+                                false);
 }
 
-Op<BuiltImage> Client::build_image(ImageBuild build, ImageBuildOptions options) const {
-  return calls::start_on_thread(*this, calls::build_image, std::move(build), std::move(options));
+Op<BuiltImage> Client::ImageApi::build(ImageBuild build, ImageBuildOptions options) const {
+  return calls::start_on_thread(client_, calls::build_image, std::move(build), std::move(options));
 }
 
 }  // namespace cluster

@@ -1,4 +1,4 @@
-// `Client::failures`: finds failed tasks, and reads their last lines from the agents.
+// `JobApi::failures`: finds failed tasks, and reads their last lines from the agents.
 #include <algorithm>
 #include <chrono>
 #include <map>
@@ -174,9 +174,10 @@ Op<std::vector<FailedTask>> list_failures(Call call, std::string name, FailureOp
 
 namespace cluster {
 
-Op<std::vector<FailedTask>> Client::failures(std::string name, FailureOptions options) const {
-  name = calls::qualified_task(project_, name);
-  return calls::start(*this, calls::list_failures, std::move(name), options);
+Op<std::vector<FailedTask>> Client::JobApi::failures(std::string name,
+                                                     FailureOptions options) const {
+  name = calls::qualified_task(client_.project_, name);
+  return calls::start(client_, calls::list_failures, std::move(name), options);
 }
 
 }  // namespace cluster

@@ -88,14 +88,14 @@ Op<std::vector<FollowerRetry>> retry_skipped_followers(Call call, std::string na
 
 namespace cluster {
 
-Op<std::vector<JobHandle>> Client::skipped_followers(std::string name) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::list_skipped_followers, std::move(name));
+Op<std::vector<JobHandle>> Client::JobApi::skipped_followers(std::string name) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::list_skipped_followers, std::move(name));
 }
 
-Op<std::vector<FollowerRetry>> Client::retry_followers(std::string name) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::retry_skipped_followers, std::move(name));
+Op<std::vector<FollowerRetry>> Client::JobApi::retry_followers(std::string name) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::retry_skipped_followers, std::move(name));
 }
 
 }  // namespace cluster

@@ -230,72 +230,75 @@ Op<JobHandle> retry_named_job(Call call, std::string name, StageOptions from,
 
 namespace cluster {
 
-Op<std::vector<JobInfo>> Client::jobs() const { return calls::start(*this, calls::list_jobs); }
-
-Op<JobSearch> Client::search_jobs(JobSearchOptions options) const {
-  options.name = qualified_name(project_, options.name);
-  return calls::start(*this, calls::list_matching_jobs, std::move(options));
+Op<std::vector<JobInfo>> Client::JobApi::list() const {
+  return calls::start(client_, calls::list_jobs);
 }
 
-Op<std::vector<JobInfo>> Client::find_jobs(std::string name) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::list_named_jobs, std::move(name));
+Op<JobSearch> Client::JobApi::search(JobSearchOptions options) const {
+  options.name = qualified_name(client_.project_, options.name);
+  return calls::start(client_, calls::list_matching_jobs, std::move(options));
 }
 
-Op<JobInfo> Client::job(std::string name, JobOptions options) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::get_job, std::move(name), options);
+Op<std::vector<JobInfo>> Client::JobApi::find(std::string name) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::list_named_jobs, std::move(name));
 }
 
-Op<JobInfo> Client::wait(JobHandle job) const {
-  return calls::start(*this, calls::wait_for_job, std::move(job));
+Op<JobInfo> Client::JobApi::get(std::string name, JobOptions options) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::get_job, std::move(name), options);
 }
 
-Stream<JobInfo> Client::watch_job(std::string name) const {
-  name = qualified_name(project_, name);
-  return calls::stream<JobInfo>(*this, std::make_shared<calls::JobWatch>(std::move(name), false));
+Op<JobInfo> Client::JobApi::wait(JobHandle job) const {
+  return calls::start(client_, calls::wait_for_job, std::move(job));
 }
 
-Op<JobHandle> Client::stop_job(std::string name, ChangeOptions options) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::stop_named_job, std::move(name), false, std::move(options));
+Stream<JobInfo> Client::JobApi::watch(std::string name) const {
+  name = qualified_name(client_.project_, name);
+  return calls::stream<JobInfo>(client_, std::make_shared<calls::JobWatch>(std::move(name), false));
 }
 
-Op<JobHandle> Client::abort_job(std::string id, ChangeOptions options) const {
-  id = qualified_name(project_, id);
-  return calls::start(*this, calls::stop_named_job, std::move(id), true, std::move(options));
+Op<JobHandle> Client::JobApi::stop(std::string name, ChangeOptions options) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::stop_named_job, std::move(name), false, std::move(options));
 }
 
-Op<void> Client::change_job_network(std::string id, JobNetwork network) const {
-  return calls::start(*this, calls::change_network_of_job,
-                      wire::SetJobNetwork{JobId(qualified_name(project_, id)),
+Op<JobHandle> Client::JobApi::abort(std::string id, ChangeOptions options) const {
+  id = qualified_name(client_.project_, id);
+  return calls::start(client_, calls::stop_named_job, std::move(id), true, std::move(options));
+}
+
+Op<void> Client::JobApi::change_network(std::string id, JobNetwork network) const {
+  return calls::start(client_, calls::change_network_of_job,
+                      wire::SetJobNetwork{JobId(qualified_name(client_.project_, id)),
                                           to_json(JobNetworkRecord{std::move(network)})});
 }
 
-Op<JobHandle> Client::hold_job(std::string name, ChangeOptions options) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::pace_named_job, PaceJob{JobId(name), PaceJob::Action::hold},
+Op<JobHandle> Client::JobApi::hold(std::string name, ChangeOptions options) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::pace_named_job, PaceJob{JobId(name), PaceJob::Action::hold},
                       std::move(options));
 }
 
-Op<JobHandle> Client::resume_job(std::string name, ChangeOptions options) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::pace_named_job, PaceJob{JobId(name), PaceJob::Action::resume},
+Op<JobHandle> Client::JobApi::resume(std::string name, ChangeOptions options) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::pace_named_job, PaceJob{JobId(name), PaceJob::Action::resume},
                       std::move(options));
 }
 
-Op<JobHandle> Client::throttle_job(std::string name, std::uint32_t running_max, StageOptions of,
-                                   ChangeOptions options) const {
-  name = qualified_name(project_, name);
+Op<JobHandle> Client::JobApi::throttle(std::string name, std::uint32_t running_max, StageOptions of,
+                                       ChangeOptions options) const {
+  name = qualified_name(client_.project_, name);
   return calls::start(
-      *this, calls::pace_named_job,
+      client_, calls::pace_named_job,
       PaceJob{JobId(name), PaceJob::Action::throttle, std::move(of.stage), running_max},
       std::move(options));
 }
 
-Op<JobHandle> Client::retry_job(std::string name, StageOptions from, ChangeOptions options) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::retry_named_job, std::move(name), std::move(from),
+Op<JobHandle> Client::JobApi::retry(std::string name, StageOptions from,
+                                    ChangeOptions options) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::retry_named_job, std::move(name), std::move(from),
                       std::move(options));
 }
 

@@ -306,15 +306,16 @@ Op<std::map<AgentId, std::string>> needed_outputs(Call call) {
 
 namespace cluster {
 
-Op<JobResults> Client::results(std::string job, ResultsOptions options) const {
-  job = qualified_name(project_, job);
-  return calls::start(*this, calls::read_job_results, std::move(job), std::move(options));
+Op<JobResults> Client::JobApi::results(std::string job, ResultsOptions options) const {
+  job = qualified_name(client_.project_, job);
+  return calls::start(client_, calls::read_job_results, std::move(job), std::move(options));
 }
 
-Op<std::vector<StageDownload>> Client::download_outputs(std::string job, std::string directory,
-                                                        OutputsOptions options) const {
-  job = qualified_name(project_, job);
-  return calls::start(*this, calls::download_job_outputs, std::move(job), std::move(directory),
+Op<std::vector<StageDownload>> Client::JobApi::download_outputs(std::string job,
+                                                                std::string directory,
+                                                                OutputsOptions options) const {
+  job = qualified_name(client_.project_, job);
+  return calls::start(client_, calls::download_job_outputs, std::move(job), std::move(directory),
                       std::move(options));
 }
 

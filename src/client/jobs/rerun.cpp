@@ -202,12 +202,13 @@ Op<JobHandle> rerun_named_job(Call call, std::string name, RerunOptions rerun,
 
 namespace cluster {
 
-Op<JobHandle> Client::rerun_job(std::string name, RerunOptions rerun, ChangeOptions options) const {
+Op<JobHandle> Client::JobApi::rerun(std::string name, RerunOptions rerun,
+                                    ChangeOptions options) const {
   // Masters of all versions know a plain retry.
   if (!calls::chooses_tasks(rerun) && !calls::corrects_spec(rerun))
-    return retry_job(std::move(name), {.stage = rerun.stage}, std::move(options));
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::rerun_named_job, std::move(name), std::move(rerun),
+    return retry(std::move(name), {.stage = rerun.stage}, std::move(options));
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::rerun_named_job, std::move(name), std::move(rerun),
                       std::move(options));
 }
 

@@ -63,9 +63,9 @@ JobSpec without_identity(JobSpec spec) {
 
 namespace cluster {
 
-Op<JobSpec> Client::job_spec(std::string name) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::get_job_spec, std::move(name));
+Op<JobSpec> Client::JobApi::spec(std::string name) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::get_job_spec, std::move(name));
 }
 
 }  // namespace cluster

@@ -157,8 +157,8 @@ Op<JobHandle> submit_job(Call call, JobSpec given, ChangeOptions options) {
 
 namespace cluster {
 
-Op<JobHandle> Client::submit(JobSpec spec, ChangeOptions options) const {
-  return calls::start(*this, calls::submit_job, std::move(spec), std::move(options));
+Op<JobHandle> Client::JobApi::submit(JobSpec spec, ChangeOptions options) const {
+  return calls::start(client_, calls::submit_job, std::move(spec), std::move(options));
 }
 
 Result<void> JobSpec::check() const {

@@ -1,4 +1,4 @@
-// `Client::why`: says why something does not run.
+// `JobApi::why`: says why something does not run.
 #include <string>
 #include <utility>
 #include "api/wire/service_messages.hpp"
@@ -25,10 +25,10 @@ Op<Explanation> explain_state(Call call, std::string name, WhyOptions options) {
 
 namespace cluster {
 
-Op<Explanation> Client::why(std::string name, WhyOptions options) const {
-  name = qualified_name(project_, name);
-  options.from = qualified_name(project_, options.from);
-  return calls::start(*this, calls::explain_state, std::move(name), std::move(options));
+Op<Explanation> Client::JobApi::why(std::string name, WhyOptions options) const {
+  name = qualified_name(client_.project_, name);
+  options.from = qualified_name(client_.project_, options.from);
+  return calls::start(client_, calls::explain_state, std::move(name), std::move(options));
 }
 
 }  // namespace cluster

@@ -1,4 +1,4 @@
-// `Client::resolve_name`: finds the project of a name that has none.
+// `JobApi::resolve_name`: finds the project of a name that has none.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <string>
@@ -36,8 +36,8 @@ Op<std::string> resolve_plain_name(Call call, std::string name) {
 
 namespace cluster {
 
-Op<std::string> Client::resolve_name(std::string name) const {
-  return calls::start(*this, calls::resolve_plain_name, std::move(name));
+Op<std::string> Client::JobApi::resolve_name(std::string name) const {
+  return calls::start(client_, calls::resolve_plain_name, std::move(name));
 }
 
 }  // namespace cluster

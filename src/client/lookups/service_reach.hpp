@@ -1,4 +1,4 @@
-// Finds out who reaches a service, for `Client::why`.
+// Finds out who reaches a service, for `JobApi::why`.
 #pragma once
 
 #include <string>

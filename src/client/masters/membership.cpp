@@ -179,20 +179,20 @@ Op<void> hand_over_leadership(Call call, NodeId member) {
 
 namespace cluster {
 
-Op<MembershipInfo> Client::members() const {
-  return calls::start(*this, calls::ask_for_members, wire::GetMembers());
+Op<MembershipInfo> Client::MasterApi::members() const {
+  return calls::start(client_, calls::ask_for_members, wire::GetMembers());
 }
 
-Op<NewMember> Client::add_member(Endpoint endpoint, NewMemberOptions settings) const {
-  return calls::start(*this, calls::invite_member, std::move(endpoint), settings);
+Op<NewMember> Client::MasterApi::add_member(Endpoint endpoint, NewMemberOptions settings) const {
+  return calls::start(client_, calls::invite_member, std::move(endpoint), settings);
 }
 
-Op<MembershipInfo> Client::change_members(MemberChange change) const {
-  return calls::start(*this, calls::edit_members, std::move(change));
+Op<MembershipInfo> Client::MasterApi::change_members(MemberChange change) const {
+  return calls::start(client_, calls::edit_members, std::move(change));
 }
 
-Op<void> Client::transfer_leadership(NodeId member) const {
-  return calls::start(*this, calls::hand_over_leadership, member);
+Op<void> Client::MasterApi::transfer_leadership(NodeId member) const {
+  return calls::start(client_, calls::hand_over_leadership, member);
 }
 
 }  // namespace cluster

@@ -168,10 +168,12 @@ std::string no_leader_text(std::size_t answering, std::size_t masters) {
 
 namespace cluster {
 
-Op<std::vector<MasterInfo>> Client::masters(MasterListOptions query) const {
-  return calls::start(*this, calls::list_masters, std::move(query));
+Op<std::vector<MasterInfo>> Client::MasterApi::list(MasterListOptions query) const {
+  return calls::start(client_, calls::list_masters, std::move(query));
 }
 
-Op<NodeStatus> Client::node_status() const { return calls::start(*this, calls::get_node_status); }
+Op<NodeStatus> Client::MonitoringApi::node_status() const {
+  return calls::start(client_, calls::get_node_status);
+}
 
 }  // namespace cluster

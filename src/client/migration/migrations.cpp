@@ -111,27 +111,27 @@ Stream<MigrationEvent> abort_project_migration(const Client& source, const Clien
   return calls::migration_to_client(source, target, calls::order_to_abort(project, options));
 }
 
-Stream<MigrationEvent> Client::migrate(std::string name, std::string to,
-                                       MigrationOptions options) const {
-  return calls::migration_to_context(*this, std::move(to), {std::move(name), options});
+Stream<MigrationEvent> Client::MigrationApi::run(std::string name, std::string to,
+                                                 MigrationOptions options) const {
+  return calls::migration_to_context(client_, std::move(to), {std::move(name), options});
 }
 
-Stream<MigrationEvent> Client::abort_migration(std::string name, std::string to,
-                                               AbortMigrationOptions options) const {
-  return calls::migration_to_context(*this, std::move(to),
+Stream<MigrationEvent> Client::MigrationApi::abort(std::string name, std::string to,
+                                                   AbortMigrationOptions options) const {
+  return calls::migration_to_context(client_, std::move(to),
                                      calls::order_to_abort(std::move(name), options));
 }
 
-Stream<MigrationEvent> Client::take_over_migration(std::string name) const {
+Stream<MigrationEvent> Client::MigrationApi::take_over(std::string name) const {
   const calls::MigrationOrder order{.project = std::move(name), .is_takeover = true};
   return calls::stream_work<MigrationEvent>(
-      *this, [order](const calls::MigrationSource::Context& context) {
+      client_, [order](const calls::MigrationSource::Context& context) {
         return calls::coordinate_migration(context, context.client, order);
       });
 }
 
-Op<std::vector<MigrationInfo>> Client::migrations() const {
-  return calls::start_on_thread(*this, calls::list_migrations);
+Op<std::vector<MigrationInfo>> Client::MigrationApi::list() const {
+  return calls::start_on_thread(client_, calls::list_migrations);
 }
 
 }  // namespace cluster

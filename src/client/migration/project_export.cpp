@@ -1,4 +1,4 @@
-// `Client::export_project`
+// `MigrationApi::export_project`
 
 #include <map>
 #include <set>
@@ -105,8 +105,9 @@ Result<ProjectExport> export_project_call(const Call& call, const std::string& n
 
 namespace cluster {
 
-Op<ProjectExport> Client::export_project(std::string name, ProjectExportOptions options) const {
-  return calls::start_on_thread(*this, calls::export_project_call, std::move(name),
+Op<ProjectExport> Client::MigrationApi::export_project(std::string name,
+                                                       ProjectExportOptions options) const {
+  return calls::start_on_thread(client_, calls::export_project_call, std::move(name),
                                 std::move(options));
 }
 

@@ -1,4 +1,4 @@
-// `Client::metrics`: collects the metrics of all masters and agents.
+// `MonitoringApi::metrics`: collects the metrics of all masters and agents.
 #include <algorithm>
 #include <map>
 #include <utility>
@@ -75,7 +75,9 @@ std::string with_process(std::string name, const std::string& process) {
 
 namespace cluster {
 
-Op<ClusterMetrics> Client::metrics() const { return calls::start(*this, calls::collect_metrics); }
+Op<ClusterMetrics> Client::MonitoringApi::metrics() const {
+  return calls::start(client_, calls::collect_metrics);
+}
 
 Metrics merge_metrics(const std::vector<ProcessMetrics>& processes) {
   std::map<std::string, Metrics> families;

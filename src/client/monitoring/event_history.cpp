@@ -71,12 +71,12 @@ class EventHistoryWatch final : public Source<EventHistory> {
 
 namespace cluster {
 
-Op<EventHistory> Client::event_history(EventHistoryOptions filter) const {
-  return calls::start(*this, calls::get_event_history, std::move(filter));
+Op<EventHistory> Client::MonitoringApi::event_history(EventHistoryOptions filter) const {
+  return calls::start(client_, calls::get_event_history, std::move(filter));
 }
 
-Stream<EventHistory> Client::watch_event_history(EventHistoryOptions filter) const {
-  return calls::stream<EventHistory>(*this,
+Stream<EventHistory> Client::MonitoringApi::watch_event_history(EventHistoryOptions filter) const {
+  return calls::stream<EventHistory>(client_,
                                      std::make_shared<calls::EventHistoryWatch>(std::move(filter)));
 }
 

@@ -1,4 +1,4 @@
-// `Client::events`: follows the cluster's state.
+// `MonitoringApi::events`: follows the cluster's state.
 #include <memory>
 #include <optional>
 #include <utility>
@@ -56,8 +56,8 @@ class EventBatchSource final : public Source<EventBatch> {
 
 namespace cluster {
 
-Stream<EventBatch> Client::events(EventOptions query) const {
-  return calls::stream<EventBatch>(*this,
+Stream<EventBatch> Client::MonitoringApi::events(EventOptions query) const {
+  return calls::stream<EventBatch>(client_,
                                    std::make_shared<calls::EventBatchSource>(std::move(query)));
 }
 

@@ -1,4 +1,4 @@
-// `Client::status`: summarizes the whole cluster.
+// `MonitoringApi::status`: summarizes the whole cluster.
 #include <utility>
 
 #include "api/wire/search_messages.hpp"
@@ -55,8 +55,8 @@ Op<ClusterStatus> summarize_cluster(Call call, ClusterStatusOptions query) {
 
 namespace cluster {
 
-Op<ClusterStatus> Client::status(ClusterStatusOptions query) const {
-  return calls::start(*this, calls::summarize_cluster, query);
+Op<ClusterStatus> Client::MonitoringApi::status(ClusterStatusOptions query) const {
+  return calls::start(client_, calls::summarize_cluster, query);
 }
 
 }  // namespace cluster

@@ -7,9 +7,10 @@
 
 namespace cluster {
 
-Op<std::vector<IngressRouteInfo>> Client::routes(IngressRoutesOptions options) const {
-  if (!options.service.empty()) options.service = qualified_name(project_, options.service);
-  return calls::start(*this, calls::list_ingress_routes, std::move(options.service));
+Op<std::vector<IngressRouteInfo>> Client::NetworkApi::list_routes(
+    IngressRoutesOptions options) const {
+  if (!options.service.empty()) options.service = qualified_name(client_.project_, options.service);
+  return calls::start(client_, calls::list_ingress_routes, std::move(options.service));
 }
 
 }  // namespace cluster

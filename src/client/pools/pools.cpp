@@ -76,48 +76,48 @@ Op<void> await_settled_pool(Call call, std::string name) {
 
 namespace cluster {
 
-Op<PoolInfo> Client::set_pool(PoolSpec pool, ChangeOptions options) const {
-  return calls::start(*this, calls::change_pool, {.pool = std::move(pool)}, std::move(options));
+Op<PoolInfo> Client::PoolApi::set(PoolSpec pool, ChangeOptions options) const {
+  return calls::start(client_, calls::change_pool, {.pool = std::move(pool)}, std::move(options));
 }
 
-Op<std::vector<PoolInfo>> Client::pools() const {
-  return calls::start(*this, calls::list_pools, std::string());
+Op<std::vector<PoolInfo>> Client::PoolApi::list() const {
+  return calls::start(client_, calls::list_pools, std::string());
 }
 
-Op<PoolInfo> Client::pool(std::string name) const {
-  return calls::start(*this, calls::get_pool, std::move(name));
+Op<PoolInfo> Client::PoolApi::get(std::string name) const {
+  return calls::start(client_, calls::get_pool, std::move(name));
 }
 
-Op<PoolInfo> Client::pause_pool(std::string name, ChangeOptions options) const {
-  return calls::start(*this, calls::change_pool,
+Op<PoolInfo> Client::PoolApi::pause(std::string name, ChangeOptions options) const {
+  return calls::start(client_, calls::change_pool,
                       {.action = wire::PoolAction::pause, .pool = {.name = std::move(name)}},
                       std::move(options));
 }
 
-Op<PoolInfo> Client::resume_pool(std::string name, ChangeOptions options) const {
-  return calls::start(*this, calls::change_pool,
+Op<PoolInfo> Client::PoolApi::resume(std::string name, ChangeOptions options) const {
+  return calls::start(client_, calls::change_pool,
                       {.action = wire::PoolAction::resume, .pool = {.name = std::move(name)}},
                       std::move(options));
 }
 
-Op<void> Client::remove_pool(std::string name, ChangeOptions options) const {
+Op<void> Client::PoolApi::remove(std::string name, ChangeOptions options) const {
   wire::AdminBody request = wire::ChangePoolRequest{.action = wire::PoolAction::remove,
                                                     .pool = {.name = std::move(name)},
                                                     .is_forced = options.force};
-  return calls::start(*this, calls::apply_change, std::move(request), std::move(options));
+  return calls::start(client_, calls::apply_change, std::move(request), std::move(options));
 }
 
-Op<void> Client::remove_pool_machine(std::string name, std::string machine,
-                                     ChangeOptions options) const {
+Op<void> Client::PoolApi::remove_machine(std::string name, std::string machine,
+                                         ChangeOptions options) const {
   wire::AdminBody request = wire::ChangePoolRequest{.action = wire::PoolAction::remove_machine,
                                                     .pool = {.name = std::move(name)},
                                                     .subject = std::move(machine),
                                                     .is_forced = options.force};
-  return calls::start(*this, calls::apply_change, std::move(request), std::move(options));
+  return calls::start(client_, calls::apply_change, std::move(request), std::move(options));
 }
 
-Op<void> Client::wait_for_pool(std::string name) const {
-  return calls::start(*this, calls::await_settled_pool, std::move(name));
+Op<void> Client::PoolApi::wait(std::string name) const {
+  return calls::start(client_, calls::await_settled_pool, std::move(name));
 }
 
 }  // namespace cluster

@@ -1,4 +1,4 @@
-// `Client::recover_quorum`: makes a survivor the only member, unless the others can do better.
+// `MasterApi::recover_quorum`: makes a survivor the only member, unless the others can do better.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -123,9 +123,9 @@ Result<QuorumRecovery> recover_quorum_call(const Call& call, const std::string& 
 
 namespace cluster {
 
-Op<QuorumRecovery> Client::recover_quorum(std::string directory,
-                                          RecoverQuorumOptions options) const {
-  return calls::start_on_thread(*this, calls::recover_quorum_call, std::move(directory), options);
+Op<QuorumRecovery> Client::MasterApi::recover_quorum(std::string directory,
+                                                     RecoverQuorumOptions options) const {
+  return calls::start_on_thread(client_, calls::recover_quorum_call, std::move(directory), options);
 }
 
 }  // namespace cluster

@@ -1,5 +1,5 @@
-// `Client::replace_machine`. It confirms the loss, lets `ReplacementRules` restore the volumes and
-// remove the agent, and then removes the master. A repeated call acts on what is left.
+// `AgentApi::replace_machine`. It confirms the loss, lets `ReplacementRules` restore the volumes
+// and remove the agent, and then removes the master. A repeated call acts on what is left.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -86,7 +86,7 @@ class MachineReplacer {
   Result<FoundMachine> read_machine() const {
     auto agents = call_.ask<wire::AgentRows>(wire::GetAgents()).get();
     if (!agents) return agents.error();
-    const auto members = client_.members().get();
+    const auto members = client_.master_api().members().get();
     if (!members) return members.error();
     KnownMachines known{*std::move(agents), members->members};
     auto authority =
@@ -157,7 +157,7 @@ class MachineReplacer {
       if (auto allowed = check_permissions({Right::members}); !allowed) return allowed;
     }
     if (!options_.to.empty()) {
-      const auto target = client_.agent(options_.to).get();
+      const auto target = client_.agent_api().get(options_.to).get();
       if (!target) return target.error();
       options_.to = target->id.value();
     }
@@ -190,9 +190,9 @@ class MachineReplacer {
   Result<void> list_services() {
     const auto tasks = select_tasks(call_, wire::SearchTasks()).get();
     if (!tasks) return tasks.error();
-    const auto services = client_.services().get();
+    const auto services = client_.service_api().list().get();
     if (!services) return services.error();
-    const auto all = client_.volume_protection().get();
+    const auto all = client_.volume_api().protection().get();
     if (!all) return all.error();
     const auto agents = call_.ask<wire::AgentRows>(wire::GetAgents()).get();
     if (!agents) return agents.error();
@@ -248,9 +248,9 @@ class MachineReplacer {
 
   Result<void> remove_member() const {
     if (!plan_.member) return {};
-    auto now = client_.members().get();
+    auto now = client_.master_api().members().get();
     if (now && std::ranges::count(now->members, plan_.member, &MemberInfo::id) > 0)
-      now = client_.change_members({.remove = {plan_.member}}).get();
+      now = client_.master_api().change_members({.remove = {plan_.member}}).get();
     return now ? Result<void>() : now.error();
   }
 
@@ -273,10 +273,10 @@ class MachineReplacer {
     if (!waits_since_) waits_since_ = host_.now();
     for (; ready_services_ < plan_.services.size(); ++ready_services_) {
       const std::string& name = plan_.services[ready_services_];
-      const auto service = client_.service(name).get();
+      const auto service = client_.service_api().get(name).get();
       if (!service && service.error().code != Errc::not_found) return service.error();
       if (!service || service->is_stopping) continue;
-      const auto instances = client_.instances({.service = name}).get();
+      const auto instances = client_.service_api().list_instances({.service = name}).get();
       if (!instances) return instances.error();
       auto ready = std::ranges::count_if(*instances, [&](const InstanceInfo& one) {
         return one.is_ready && one.agent != plan_.agent;
@@ -324,9 +324,9 @@ Result<MachineReplacement> replace_machine_call(const Call& call, const Client& 
 
 namespace cluster {
 
-Op<MachineReplacement> Client::replace_machine(std::string machine,
-                                               ReplaceMachineOptions options) const {
-  const Client unscoped = with_project({});
+Op<MachineReplacement> Client::AgentApi::replace_machine(std::string machine,
+                                                         ReplaceMachineOptions options) const {
+  const Client unscoped = client_.with_project({});
   return calls::start_on_thread(unscoped, calls::replace_machine_call,
                                 ClientAccess::borrow(unscoped, {}), std::move(machine),
                                 std::move(options));

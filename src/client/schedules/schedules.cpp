@@ -102,41 +102,41 @@ std::string civil_text(CivilTime at) {
 
 namespace cluster {
 
-Op<ScheduleInfo> Client::set_schedule(JobSpec spec, ChangeOptions options) const {
-  return calls::start(*this, calls::store_schedule, std::move(spec), std::move(options));
+Op<ScheduleInfo> Client::ScheduleApi::set(JobSpec spec, ChangeOptions options) const {
+  return calls::start(client_, calls::store_schedule, std::move(spec), std::move(options));
 }
 
-Op<std::vector<ScheduleInfo>> Client::schedules() const {
-  return calls::start(*this, calls::list_schedules);
+Op<std::vector<ScheduleInfo>> Client::ScheduleApi::list() const {
+  return calls::start(client_, calls::list_schedules);
 }
 
-Op<ScheduleInfo> Client::schedule(std::string name) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::get_schedule, std::move(name));
+Op<ScheduleInfo> Client::ScheduleApi::get(std::string name) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::get_schedule, std::move(name));
 }
 
-Op<ScheduleInfo> Client::pause_schedule(std::string name, ChangeOptions options) const {
-  name = qualified_name(project_, name);
+Op<ScheduleInfo> Client::ScheduleApi::pause(std::string name, ChangeOptions options) const {
+  name = qualified_name(client_.project_, name);
   const wire::ChangeScheduleRequest request{.name = name, .action = wire::ScheduleAction::pause};
-  return calls::start(*this, calls::change_schedule, request, std::move(options),
+  return calls::start(client_, calls::change_schedule, request, std::move(options),
                       ScheduleInfo{.name = std::move(name), .is_paused = true});
 }
 
-Op<ScheduleInfo> Client::resume_schedule(std::string name, ChangeOptions options) const {
-  name = qualified_name(project_, name);
+Op<ScheduleInfo> Client::ScheduleApi::resume(std::string name, ChangeOptions options) const {
+  name = qualified_name(client_.project_, name);
   const wire::ChangeScheduleRequest request{.name = name, .action = wire::ScheduleAction::resume};
-  return calls::start(*this, calls::change_schedule, request, std::move(options),
+  return calls::start(client_, calls::change_schedule, request, std::move(options),
                       ScheduleInfo{.name = std::move(name)});
 }
 
-Op<JobHandle> Client::run_schedule(std::string name, ChangeOptions options) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::run_schedule_now, std::move(name), std::move(options));
+Op<JobHandle> Client::ScheduleApi::run(std::string name, ChangeOptions options) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::run_schedule_now, std::move(name), std::move(options));
 }
 
-Op<void> Client::remove_schedule(std::string name, ChangeOptions options) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::drop_schedule, std::move(name), std::move(options));
+Op<void> Client::ScheduleApi::remove(std::string name, ChangeOptions options) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::drop_schedule, std::move(name), std::move(options));
 }
 
 Result<SchedulePreview> preview_schedule(const ScheduleSettings& settings, WallTime after,

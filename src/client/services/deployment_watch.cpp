@@ -145,13 +145,13 @@ Op<DeploymentProgress> wait_for_deployment(Call call, Deployment deployment) {
 
 namespace cluster {
 
-Op<DeploymentProgress> Client::wait(Deployment deployment) const {
-  return calls::start(*this, calls::wait_for_deployment, std::move(deployment));
+Op<DeploymentProgress> Client::ServiceApi::wait(Deployment deployment) const {
+  return calls::start(client_, calls::wait_for_deployment, std::move(deployment));
 }
 
-Stream<DeploymentProgress> Client::watch_deployment(Deployment deployment) const {
+Stream<DeploymentProgress> Client::ServiceApi::watch(Deployment deployment) const {
   return calls::stream<DeploymentProgress>(
-      *this, std::make_shared<calls::DeploymentWatch>(std::move(deployment), false));
+      client_, std::make_shared<calls::DeploymentWatch>(std::move(deployment), false));
 }
 
 }  // namespace cluster

@@ -108,58 +108,61 @@ Op<Deployment> deployment_in(Call call, std::string service, wire::Receipt recei
 
 namespace cluster {
 
-Op<Deployment> Client::deploy(JobSpec spec, ChangeOptions options) const {
-  return calls::start(*this, calls::deploy_service, std::move(spec), std::move(options), {});
+Op<Deployment> Client::ServiceApi::deploy(JobSpec spec, ChangeOptions options) const {
+  return calls::start(client_, calls::deploy_service, std::move(spec), std::move(options), {});
 }
 
-Op<Deployment> Client::scale(std::string name, std::uint32_t instances,
-                             ChangeOptions options) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::change_service,
+Op<Deployment> Client::ServiceApi::scale(std::string name, std::uint32_t instances,
+                                         ChangeOptions options) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::change_service,
                       {std::move(name), wire::ServiceAction::scale, instances}, std::move(options));
 }
 
-Op<Deployment> Client::rollback(std::string name, RollbackOptions to, ChangeOptions options) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::change_service,
+Op<Deployment> Client::ServiceApi::rollback(std::string name, RollbackOptions to,
+                                            ChangeOptions options) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::change_service,
                       {std::move(name), wire::ServiceAction::rollback, to.version},
                       std::move(options));
 }
 
-Op<Deployment> Client::restart(std::string name, ChangeOptions options) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::change_service, {std::move(name), wire::ServiceAction::restart},
+Op<Deployment> Client::ServiceApi::restart(std::string name, ChangeOptions options) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::change_service,
+                      {std::move(name), wire::ServiceAction::restart}, std::move(options));
+}
+
+Op<Deployment> Client::ServiceApi::promote(std::string name, ChangeOptions options) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::change_service,
+                      {std::move(name), wire::ServiceAction::promote}, std::move(options));
+}
+
+Op<Deployment> Client::ServiceApi::pause_deployment(std::string name, ChangeOptions options) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::change_service, {std::move(name), wire::ServiceAction::pause},
                       std::move(options));
 }
 
-Op<Deployment> Client::promote(std::string name, ChangeOptions options) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::change_service, {std::move(name), wire::ServiceAction::promote},
-                      std::move(options));
+Op<Deployment> Client::ServiceApi::resume_deployment(std::string name,
+                                                     ChangeOptions options) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::change_service,
+                      {std::move(name), wire::ServiceAction::resume}, std::move(options));
 }
 
-Op<Deployment> Client::pause_deployment(std::string name, ChangeOptions options) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::change_service, {std::move(name), wire::ServiceAction::pause},
-                      std::move(options));
+Op<Deployment> Client::ServiceApi::cancel_deployment(std::string name,
+                                                     ChangeOptions options) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::change_service,
+                      {std::move(name), wire::ServiceAction::cancel}, std::move(options));
 }
 
-Op<Deployment> Client::resume_deployment(std::string name, ChangeOptions options) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::change_service, {std::move(name), wire::ServiceAction::resume},
-                      std::move(options));
-}
-
-Op<Deployment> Client::cancel_deployment(std::string name, ChangeOptions options) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::change_service, {std::move(name), wire::ServiceAction::cancel},
-                      std::move(options));
-}
-
-Op<Deployment> Client::remove_service(std::string name, ChangeOptions options) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::change_service, {std::move(name), wire::ServiceAction::remove},
-                      std::move(options));
+Op<Deployment> Client::ServiceApi::remove(std::string name, ChangeOptions options) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::change_service,
+                      {std::move(name), wire::ServiceAction::remove}, std::move(options));
 }
 
 }  // namespace cluster

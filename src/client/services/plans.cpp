@@ -30,12 +30,12 @@ Op<ChangePlan> plan_change(Call call, std::optional<JobSpec> given, PlanOptions 
 
 namespace cluster {
 
-Op<ChangePlan> Client::plan(JobSpec spec, PlanOptions options) const {
-  return calls::start(*this, calls::plan_change, std::move(spec), std::move(options), {});
+Op<ChangePlan> Client::JobApi::plan(JobSpec spec, PlanOptions options) const {
+  return calls::start(client_, calls::plan_change, std::move(spec), std::move(options), {});
 }
 
-Op<ChangePlan> Client::plan_drain(std::vector<std::string> agents) const {
-  return calls::start(*this, calls::plan_change, std::nullopt,
+Op<ChangePlan> Client::AgentApi::plan_drain(std::vector<std::string> agents) const {
+  return calls::start(client_, calls::plan_change, std::nullopt,
                       PlanOptions{.drain = std::move(agents)}, {});
 }
 

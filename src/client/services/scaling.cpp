@@ -95,12 +95,14 @@ Op<Demand> get_demand(Call call) {
 
 namespace cluster {
 
-Op<ScalingInfo> Client::scaling(std::string name) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::get_scaling, std::move(name));
+Op<ScalingInfo> Client::ServiceApi::scaling(std::string name) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::get_scaling, std::move(name));
 }
 
-Op<Demand> Client::demand() const { return calls::start(*this, calls::get_demand); }
+Op<Demand> Client::MonitoringApi::demand() const {
+  return calls::start(client_, calls::get_demand);
+}
 
 Result<ScalingReplay> replay_scaling(const JobSpec& spec, std::string_view history) {
   const ScalingSettings& scaling = spec.service_settings.scaling;

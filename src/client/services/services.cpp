@@ -90,24 +90,25 @@ Op<std::vector<InstanceInfo>> list_instances(Call call, InstancesOptions options
 
 namespace cluster {
 
-Op<std::vector<ServiceInfo>> Client::services() const {
-  return calls::start(*this, calls::list_services);
+Op<std::vector<ServiceInfo>> Client::ServiceApi::list() const {
+  return calls::start(client_, calls::list_services);
 }
 
-Op<ServiceInfo> Client::service(std::string name) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::get_service_info, std::move(name));
+Op<ServiceInfo> Client::ServiceApi::get(std::string name) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::get_service_info, std::move(name));
 }
 
-Op<std::vector<InstanceInfo>> Client::instances(InstancesOptions options) const {
-  options.service = qualified_name(project_, options.service);
-  return calls::start(*this, calls::list_instances, std::move(options));
+Op<std::vector<InstanceInfo>> Client::ServiceApi::list_instances(InstancesOptions options) const {
+  options.service = qualified_name(client_.project_, options.service);
+  return calls::start(client_, calls::list_instances, std::move(options));
 }
 
-Stream<std::vector<InstanceInfo>> Client::watch_instances(InstancesOptions options) const {
-  options.service = qualified_name(project_, options.service);
+Stream<std::vector<InstanceInfo>> Client::ServiceApi::watch_instances(
+    InstancesOptions options) const {
+  options.service = qualified_name(client_.project_, options.service);
   return calls::stream<std::vector<InstanceInfo>>(
-      *this, std::make_shared<calls::InstanceWatch>(std::move(options)));
+      client_, std::make_shared<calls::InstanceWatch>(std::move(options)));
 }
 
 }  // namespace cluster

@@ -44,13 +44,14 @@ Op<JobSpec> get_service_spec(Call call, std::string name, std::uint32_t number) 
 
 namespace cluster {
 
-Op<JobSpec> Client::service_spec(std::string name) const {
-  name = qualified_name(project_, name);
-  return calls::start(*this, calls::get_service_spec, std::move(name), 0U);
+Op<JobSpec> Client::ServiceApi::spec(std::string name) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start(client_, calls::get_service_spec, std::move(name), 0U);
 }
 
-Op<VersionDiff> Client::diff_versions(std::string name, VersionDiffOptions versions) const {
-  return calls::start(*this, calls::get_version_diff, std::move(name), versions);
+Op<VersionDiff> Client::ServiceApi::diff_versions(std::string name,
+                                                  VersionDiffOptions versions) const {
+  return calls::start(client_, calls::get_version_diff, std::move(name), versions);
 }
 
 }  // namespace cluster

@@ -237,23 +237,23 @@ Op<void> signal_exec_call(Call call, ExecSession session, std::uint32_t signal) 
 
 namespace cluster {
 
-Op<ExecResult> Client::exec(std::string task, std::vector<std::string> command,
-                            ExecOptions options) const {
-  task = calls::qualified_task(project_, task);
-  return calls::start(*this, calls::exec_call, std::move(task), std::move(command),
+Op<ExecResult> Client::ExecApi::run(std::string task, std::vector<std::string> command,
+                                    ExecOptions options) const {
+  task = calls::qualified_task(client_.project_, task);
+  return calls::start(client_, calls::exec_call, std::move(task), std::move(command),
                       std::move(options));
 }
 
-Op<ExecSession> Client::start_exec(std::string task, std::vector<std::string> command,
-                                   StartExecOptions options) const {
-  task = calls::qualified_task(project_, task);
-  return calls::start(*this, calls::start_exec_call, std::move(task),
+Op<ExecSession> Client::ExecApi::start(std::string task, std::vector<std::string> command,
+                                       StartExecOptions options) const {
+  task = calls::qualified_task(client_.project_, task);
+  return calls::start(client_, calls::start_exec_call, std::move(task),
                       calls::exec_request_of(std::move(command), options));
 }
 
-Op<ExecSession> Client::start_archive(std::string task, std::string path,
-                                      TaskArchiveOptions options) const {
-  task = calls::qualified_task(project_, task);
+Op<ExecSession> Client::ExecApi::start_archive(std::string task, std::string path,
+                                               TaskArchiveOptions options) const {
+  task = calls::qualified_task(client_.project_, task);
   const char* action = options.extract ? "extract" : options.header_only ? "stat" : "read";
   Result<wire::StartExec> request = wire::StartExec{.kind = wire::ExecKind::archive,
                                                     .arguments = {action, std::move(path)},
@@ -262,64 +262,64 @@ Op<ExecSession> Client::start_archive(std::string task, std::string path,
     request->kind = wire::ExecKind::archive_as;
     request->arguments.front() = options.extract ? "extract-as-user" : "export";
   }
-  return calls::start(*this, calls::start_exec_call, std::move(task), std::move(request));
+  return calls::start(client_, calls::start_exec_call, std::move(task), std::move(request));
 }
 
-Op<void> Client::signal_task(std::string task, std::uint32_t signal) const {
-  task = calls::qualified_task(project_, task);
-  return calls::start(*this, calls::signal_task_call, std::move(task), signal);
+Op<void> Client::TaskApi::signal(std::string task, std::uint32_t signal) const {
+  task = calls::qualified_task(client_.project_, task);
+  return calls::start(client_, calls::signal_task_call, std::move(task), signal);
 }
 
-Op<void> Client::pause_task(std::string task) const {
-  task = calls::qualified_task(project_, task);
-  return calls::start(*this, calls::control_task_call, std::move(task), wire::ExecKind::pause,
+Op<void> Client::TaskApi::pause(std::string task) const {
+  task = calls::qualified_task(client_.project_, task);
+  return calls::start(client_, calls::control_task_call, std::move(task), wire::ExecKind::pause,
                       std::string("pause"));
 }
 
-Op<void> Client::resume_task(std::string task) const {
-  task = calls::qualified_task(project_, task);
-  return calls::start(*this, calls::control_task_call, std::move(task), wire::ExecKind::pause,
+Op<void> Client::TaskApi::resume(std::string task) const {
+  task = calls::qualified_task(client_.project_, task);
+  return calls::start(client_, calls::control_task_call, std::move(task), wire::ExecKind::pause,
                       std::string("resume"));
 }
 
-Op<std::vector<ProcessInfo>> Client::processes(std::string task) const {
-  task = calls::qualified_task(project_, task);
-  return calls::start(*this, calls::processes_call, std::move(task));
+Op<std::vector<ProcessInfo>> Client::TaskApi::processes(std::string task) const {
+  task = calls::qualified_task(client_.project_, task);
+  return calls::start(client_, calls::processes_call, std::move(task));
 }
 
-Op<std::vector<FileChange>> Client::file_changes(std::string task) const {
-  task = calls::qualified_task(project_, task);
-  return calls::start(*this, calls::file_changes_call, std::move(task));
+Op<std::vector<FileChange>> Client::TaskApi::file_changes(std::string task) const {
+  task = calls::qualified_task(client_.project_, task);
+  return calls::start(client_, calls::file_changes_call, std::move(task));
 }
 
-Op<ExecSession> Client::attach(std::string task, AttachOptions options) const {
-  task = calls::qualified_task(project_, task);
-  return calls::start(*this, calls::attach_call, std::move(task), options);
+Op<ExecSession> Client::ExecApi::attach(std::string task, AttachOptions options) const {
+  task = calls::qualified_task(client_.project_, task);
+  return calls::start(client_, calls::attach_call, std::move(task), options);
 }
 
-Stream<ExecEvent> Client::exec_output(ExecSession session) const {
-  return calls::stream<ExecEvent>(*this, std::make_shared<calls::ExecSource>(std::move(session)));
+Stream<ExecEvent> Client::ExecApi::output(ExecSession session) const {
+  return calls::stream<ExecEvent>(client_, std::make_shared<calls::ExecSource>(std::move(session)));
 }
 
-Op<void> Client::write_exec(ExecSession session, Bytes data) const {
-  return calls::start(*this, calls::write_exec_call, std::move(session), std::move(data), false);
+Op<void> Client::ExecApi::write(ExecSession session, Bytes data) const {
+  return calls::start(client_, calls::write_exec_call, std::move(session), std::move(data), false);
 }
 
-Op<void> Client::close_exec_input(ExecSession session) const {
-  return calls::start(*this, calls::write_exec_call, std::move(session), Bytes(), true);
+Op<void> Client::ExecApi::close_input(ExecSession session) const {
+  return calls::start(client_, calls::write_exec_call, std::move(session), Bytes(), true);
 }
 
-Op<void> Client::signal_exec(ExecSession session, std::uint32_t signal) const {
-  return calls::start(*this, calls::signal_exec_call, std::move(session), signal);
+Op<void> Client::ExecApi::signal(ExecSession session, std::uint32_t signal) const {
+  return calls::start(client_, calls::signal_exec_call, std::move(session), signal);
 }
 
-Op<void> Client::resize_exec(ExecSession session, TerminalSize size) const {
-  return calls::start(*this, calls::control_exec_call, std::move(session),
+Op<void> Client::ExecApi::resize(ExecSession session, TerminalSize size) const {
+  return calls::start(client_, calls::control_exec_call, std::move(session),
                       wire::ControlExec{.size = size});
 }
 
-Op<void> Client::close_exec(ExecSession session) const {
-  return calls::start(*this, calls::control_exec_call, std::move(session),
+Op<void> Client::ExecApi::close(ExecSession session) const {
+  return calls::start(client_, calls::control_exec_call, std::move(session),
                       wire::ControlExec{.close = true});
 }
 

@@ -139,20 +139,20 @@ Op<void> copy_files_call(Call call, FileCopy copy) {
 
 namespace cluster {
 
-Op<void> Client::copy_to_task(std::string task, std::string source, std::string destination,
-                              CopyFilesOptions options) const {
-  task = calls::qualified_task(project_, task);
-  return calls::start(*this, calls::copy_files_call,
+Op<void> Client::TaskApi::copy_to(std::string task, std::string source, std::string destination,
+                                  CopyFilesOptions options) const {
+  task = calls::qualified_task(client_.project_, task);
+  return calls::start(client_, calls::copy_files_call,
                       calls::FileCopy{.task = std::move(task),
                                       .remote = std::move(destination),
                                       .local = std::move(source),
                                       .container = std::move(options.container)});
 }
 
-Op<void> Client::copy_from_task(std::string task, std::string source, std::string destination,
-                                CopyFilesOptions options) const {
-  task = calls::qualified_task(project_, task);
-  return calls::start(*this, calls::copy_files_call,
+Op<void> Client::TaskApi::copy_from(std::string task, std::string source, std::string destination,
+                                    CopyFilesOptions options) const {
+  task = calls::qualified_task(client_.project_, task);
+  return calls::start(client_, calls::copy_files_call,
                       calls::FileCopy{.task = std::move(task),
                                       .remote = std::move(source),
                                       .local = std::move(destination),

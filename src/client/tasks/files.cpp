@@ -65,15 +65,16 @@ class SandboxFileSource final : public Source<Bytes> {
 
 namespace cluster {
 
-Op<std::vector<FileInfo>> Client::files(std::string task, std::string path) const {
-  task = calls::qualified_task(project_, task);
-  return calls::start(*this, calls::files_call, std::move(task), std::move(path));
+Op<std::vector<FileInfo>> Client::TaskApi::files(std::string task, std::string path) const {
+  task = calls::qualified_task(client_.project_, task);
+  return calls::start(client_, calls::files_call, std::move(task), std::move(path));
 }
 
-Stream<Bytes> Client::read_file(std::string task, std::string path, ReadFileOptions options) const {
-  task = calls::qualified_task(project_, task);
-  return calls::stream<Bytes>(
-      *this, std::make_shared<calls::SandboxFileSource>(std::move(task), std::move(path), options));
+Stream<Bytes> Client::TaskApi::read_file(std::string task, std::string path,
+                                         ReadFileOptions options) const {
+  task = calls::qualified_task(client_.project_, task);
+  return calls::stream<Bytes>(client_, std::make_shared<calls::SandboxFileSource>(
+                                           std::move(task), std::move(path), options));
 }
 
 }  // namespace cluster

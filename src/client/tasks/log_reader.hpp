@@ -1,4 +1,4 @@
-// The core of `Client::logs`. It learns of tasks from the masters, decides what to read from which
+// The core of `TaskApi::logs`. It learns of tasks from the masters, decides what to read from which
 // agent, and turns the responses into events. It does no IO.
 //
 // Each stream has one request at a time and continues at its offset, so nothing is lost or repeated

@@ -1,4 +1,4 @@
-// Finds out what a name in `Client::logs` stands for, and asks the masters for its tasks.
+// Finds out what a name in `TaskApi::logs` stands for, and asks the masters for its tasks.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// `Client::logs`: sends the requests of a `LogReader`, and tells it about the masters' tasks.
+// `TaskApi::logs`: sends the requests of a `LogReader`, and tells it about the masters' tasks.
 #include <algorithm>
 
 #include "client/start.hpp"
@@ -148,10 +148,10 @@ class LogSource final : public Source<LogEvent> {
 
 namespace cluster {
 
-Stream<LogEvent> Client::logs(std::string name, LogsOptions options) const {
-  name = calls::qualified_task(project_, name);
+Stream<LogEvent> Client::TaskApi::logs(std::string name, LogsOptions options) const {
+  name = calls::qualified_task(client_.project_, name);
   return calls::stream<LogEvent>(
-      *this, std::make_shared<calls::LogSource>(std::move(name), std::move(options)));
+      client_, std::make_shared<calls::LogSource>(std::move(name), std::move(options)));
 }
 
 }  // namespace cluster

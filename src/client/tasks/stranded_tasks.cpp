@@ -12,7 +12,7 @@
 namespace cluster::calls {
 
 Result<std::vector<TaskInfo>> find_stranded_tasks(const Client& client, TaskListOptions options) {
-  const auto agents = client.agents().get();
+  const auto agents = client.agent_api().list().get();
   if (!agents) return agents.error();
   std::map<std::string, const AgentInfo*> absent;
   for (const AgentInfo& agent : *agents) {
@@ -23,7 +23,7 @@ Result<std::vector<TaskInfo>> find_stranded_tasks(const Client& client, TaskList
   options.ended_max.reset();
   options.allow_missing = true;
   options.stranded_only = false;
-  auto tasks = client.tasks(std::move(options)).get();
+  auto tasks = client.task_api().list(std::move(options)).get();
   if (!tasks) return tasks;
   std::erase_if(*tasks, [&](const TaskInfo& task) {
     if (!absent.contains(task.agent)) return true;

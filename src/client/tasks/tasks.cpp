@@ -166,33 +166,34 @@ Result<std::vector<TaskInfo>> stranded_tasks_call(const Call& call, const Client
 
 namespace cluster {
 
-Op<std::vector<TaskInfo>> Client::tasks(TaskListOptions options) const {
+Op<std::vector<TaskInfo>> Client::TaskApi::list(TaskListOptions options) const {
   if (options.stranded_only) {
-    return calls::start_on_thread(*this, calls::stranded_tasks_call,
-                                  ClientAccess::borrow(*this, options_.cancel).with(options_),
-                                  std::move(options));
+    return calls::start_on_thread(
+        client_, calls::stranded_tasks_call,
+        ClientAccess::borrow(client_, client_.options_.cancel).with(client_.options_),
+        std::move(options));
   }
-  options.job = qualified_name(project_, options.job);
-  return calls::start(*this, calls::tasks_call, std::move(options));
+  options.job = qualified_name(client_.project_, options.job);
+  return calls::start(client_, calls::tasks_call, std::move(options));
 }
 
-Op<TaskDescription> Client::task(std::string task) const {
-  task = calls::qualified_task(project_, task);
-  return calls::start(*this, calls::task_call, std::move(task));
+Op<TaskDescription> Client::TaskApi::get(std::string task) const {
+  task = calls::qualified_task(client_.project_, task);
+  return calls::start(client_, calls::task_call, std::move(task));
 }
 
-Op<TaskInfo> Client::kill_task(std::string id, ChangeOptions options) const {
-  id = calls::qualified_task(project_, id);
-  return calls::start(*this, calls::kill_task_call, std::move(id), std::move(options));
+Op<TaskInfo> Client::TaskApi::kill(std::string id, ChangeOptions options) const {
+  id = calls::qualified_task(client_.project_, id);
+  return calls::start(client_, calls::kill_task_call, std::move(id), std::move(options));
 }
 
-Op<TaskInfo> Client::wait(TaskInfo task) const {
-  return calls::start(*this, calls::wait_task_call, std::move(task));
+Op<TaskInfo> Client::TaskApi::wait(TaskInfo task) const {
+  return calls::start(client_, calls::wait_task_call, std::move(task));
 }
 
-Op<UsageReport> Client::usage(UsageOptions options) const {
-  options.job = qualified_name(project_, options.job);
-  return calls::start(*this, calls::usage_call, std::move(options));
+Op<UsageReport> Client::MonitoringApi::usage(UsageOptions options) const {
+  options.job = qualified_name(client_.project_, options.job);
+  return calls::start(client_, calls::usage_call, std::move(options));
 }
 
 }  // namespace cluster

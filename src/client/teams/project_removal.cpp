@@ -1,4 +1,4 @@
-// `Client::remove_project`. The masters first close the project to new work. Each later step acts
+// `ProjectApi::remove`. The masters first close the project to new work. Each later step acts
 // on what is left, so a repeated call continues an interrupted one. The steps end when the project
 // has been created again since it was closed, even if it was removed again too.
 #include <algorithm>
@@ -369,9 +369,9 @@ Result<void> remove_project_call(const Call& unscoped, const std::string& name,
 
 namespace cluster {
 
-Op<void> Client::remove_project(std::string name, RemoveProjectOptions removal,
-                                ChangeOptions options) const {
-  return calls::start_on_thread(*this, calls::remove_project_call, std::move(name), removal,
+Op<void> Client::ProjectApi::remove(std::string name, RemoveProjectOptions removal,
+                                    ChangeOptions options) const {
+  return calls::start_on_thread(client_, calls::remove_project_call, std::move(name), removal,
                                 std::move(options));
 }
 

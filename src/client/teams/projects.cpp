@@ -61,9 +61,9 @@ Result<void> send_removals(const Call& call, std::vector<wire::AdminBody> reques
 
 namespace cluster {
 
-Op<ProjectInfo> Client::create_project(std::string name, ProjectOptions settings,
-                                       ChangeOptions options) const {
-  return calls::start(*this, calls::change_project,
+Op<ProjectInfo> Client::ProjectApi::create(std::string name, ProjectOptions settings,
+                                           ChangeOptions options) const {
+  return calls::start(client_, calls::change_project,
                       {.name = std::move(name),
                        .role = std::move(settings.role),
                        .change = {.allow = std::move(settings.allow_from),
@@ -73,18 +73,18 @@ Op<ProjectInfo> Client::create_project(std::string name, ProjectOptions settings
                       std::move(options));
 }
 
-Op<std::vector<ProjectInfo>> Client::projects() const {
-  return calls::start(*this, calls::list_projects, wire::GetProjects());
+Op<std::vector<ProjectInfo>> Client::ProjectApi::list() const {
+  return calls::start(client_, calls::list_projects, wire::GetProjects());
 }
 
-Op<ProjectInfo> Client::project(std::string name) const {
-  return calls::start(*this, calls::get_project, std::move(name));
+Op<ProjectInfo> Client::ProjectApi::get(std::string name) const {
+  return calls::start(client_, calls::get_project, std::move(name));
 }
 
-Op<ProjectInfo> Client::change_project(std::string name, ProjectChange change,
-                                       ChangeOptions options) const {
+Op<ProjectInfo> Client::ProjectApi::change(std::string name, ProjectChange change,
+                                           ChangeOptions options) const {
   return calls::start(
-      *this, calls::change_project,
+      client_, calls::change_project,
       {.name = std::move(name), .action = wire::ProjectAction::change, .change = std::move(change)},
       std::move(options));
 }

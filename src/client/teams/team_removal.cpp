@@ -1,6 +1,6 @@
-// `Client::remove_team`. One entry ends the members' access. Each later step acts on what is left,
-// so a repeated call continues an interrupted one. The steps find the team by its role, which no
-// later team of its name has.
+// `ProjectApi::remove_team`. One entry ends the members' access. Each later step acts on what is
+// left, so a repeated call continues an interrupted one. The steps find the team by its role, which
+// no later team of its name has.
 #include <chrono>
 #include <set>
 #include <string>
@@ -42,7 +42,7 @@ std::vector<wire::AdminBody> requests_to_stop(const wire::TeamRemains& left) {
 // Says why a project was not released with its data.
 Error reserved_project_error(const Client& client, const ProjectInfo& project) {
   const std::string start = "the name " + project.name + " stays reserved, because ";
-  const auto agents = client.agents().get();
+  const auto agents = client.agent_api().list().get();
   if (!agents) return agents.error();
   for (const AgentInfo& agent : *agents) {
     if (agent.is_connected || agent.state == AgentPresence::gone) continue;
@@ -50,7 +50,7 @@ Error reserved_project_error(const Client& client, const ProjectInfo& project) {
                                    " is away and may have its data; wait for it, or give it up "
                                    "with `cluster agents gone`"};
   }
-  const auto list = client.with_project(project.name).volumes().get();
+  const auto list = client.with_project(project.name).volume_api().list().get();
   if (!list) return list.error();
   if (list->volumes.empty()) return {Errc::unreachable, start + "an agent has not responded"};
   return {Errc::failed, start + "the volume " + list->volumes.front().name +
@@ -95,8 +95,9 @@ struct TeamRemoval {
 
   // The revision protects a later project of this name. After a conflict, the next round decides.
   Result<bool> remove(const ProjectInfo& project, RemoveProjectOptions how) {
-    const auto done =
-        client.remove_project(project.name, how, {.expected_revision = project.revision}).get();
+    const auto done = client.project_api()
+                          .remove(project.name, how, {.expected_revision = project.revision})
+                          .get();
     if (done && how.volumes) emptied.insert(project.name);
     if (done) return false;
     if (done.error().code != Errc::conflict && done.error().code != Errc::not_found)
@@ -147,10 +148,11 @@ Result<void> remove_team_call(const Call& call, const Client& client, const std:
 
 namespace cluster {
 
-Op<void> Client::remove_team(std::string name, RemoveTeamOptions removal) const {
-  return calls::start_on_thread(*this, calls::remove_team_call,
-                                ClientAccess::borrow(*this, options_.cancel).with(options_),
-                                std::move(name), std::move(removal));
+Op<void> Client::ProjectApi::remove_team(std::string name, RemoveTeamOptions removal) const {
+  return calls::start_on_thread(
+      client_, calls::remove_team_call,
+      ClientAccess::borrow(client_, client_.options_.cancel).with(client_.options_),
+      std::move(name), std::move(removal));
 }
 
 }  // namespace cluster

@@ -60,12 +60,12 @@ Op<TeamStatus> get_team(Call call, std::string name) {
 
 namespace cluster {
 
-Op<std::vector<TeamStatus>> Client::teams() const {
-  return calls::start(*this, calls::list_teams, std::string());
+Op<std::vector<TeamStatus>> Client::ProjectApi::list_teams() const {
+  return calls::start(client_, calls::list_teams, std::string());
 }
 
-Op<TeamStatus> Client::team(std::string name) const {
-  return calls::start(*this, calls::get_team, std::move(name));
+Op<TeamStatus> Client::ProjectApi::get_team(std::string name) const {
+  return calls::start(client_, calls::get_team, std::move(name));
 }
 
 Listing list_of(const std::vector<TeamStatus>& teams) {

@@ -1,4 +1,4 @@
-// `Client::create_team`. Every step can be repeated, and the quota precedes the grants, so an
+// `ProjectApi::create_team`. Every step can be repeated, and the quota precedes the grants, so an
 // interrupted call never leaves members without a limit.
 #include <fmt/format.h>
 
@@ -38,7 +38,7 @@ std::string problem_of_team(const std::string& name, const TeamOptions& team) {
 }
 
 Result<void> check_team_founder(const Client& client) {
-  const auto check = client.check_permission("permissions").get();
+  const auto check = client.access_api().check("permissions").get();
   if (!check) return check.error();
   if (!check->is_allowed) return reasons::denial_error(check->reason);
   if (check->is_enforced) return {};
@@ -99,8 +99,8 @@ Result<void> check_team_resources(const Client& client, const std::string& role,
                                   const TeamOptions& team) {
   bool is_certain = true;
   const auto known = [&] {
-    const auto agents = client.agents().get();
-    const auto present = client.role(role).get();
+    const auto agents = client.agent_api().list().get();
+    const auto present = client.role_api().get(role).get();
     std::map<std::string, Scalar> names;
     is_certain = agents && (present || present.error().code == Errc::not_found);
     if (!is_certain) return names;
@@ -126,9 +126,9 @@ Result<ProjectInfo> provide_team_project(const Client& client, const std::string
                                          const std::string& role, const TeamOptions& team) {
   ProjectOptions settings{.role = role};
   settings.default_resources = team.default_resources;
-  auto created = client.create_project(name, settings).get();
+  auto created = client.project_api().create(name, settings).get();
   if (created || created.error().code != Errc::already_exists) return created;
-  auto project = client.project(name).get();
+  auto project = client.project_api().get(name).get();
   if (!project) return project;
   if (project->state != ProjectState::active) return created;
   if (!team.role.empty() && team.role != project->role) {
@@ -146,15 +146,15 @@ Result<ProjectInfo> provide_team_project(const Client& client, const std::string
                      " has no role of its own, so it cannot have a quota; choose another name"};
   }
   if (team.default_resources.empty()) return project;
-  return client.change_project(name, {.default_resources = team.default_resources}).get();
+  return client.project_api().change(name, {.default_resources = team.default_resources}).get();
 }
 
 // An invitation carries no rights, so a member whose grant is removed cannot regain it by a login.
 Result<void> invite_team(const Client& client, const std::string& name, const TeamOptions& team,
                          WallTime now, std::vector<TeamMember>& members) {
-  const auto known = client.identities().get();
+  const auto known = client.authority_api().list_identities().get();
   if (!known) return known.error().code == Errc::not_found ? Result<void>() : known.error();
-  const auto grants = client.grants().get();
+  const auto grants = client.access_api().list_grants().get();
   if (!grants) return grants.error();
   for (TeamMember& member : members) {
     // A list of members must neither readmit a revoked user nor hand out somebody's other rights.
@@ -172,7 +172,7 @@ Result<void> invite_team(const Client& client, const std::string& name, const Te
                                     .user = member.name,
                                     .lifetime = team.lifetime,
                                     .addresses = team.addresses};
-    const auto token = client.create_join_token(settings).get();
+    const auto token = client.authority_api().create_join_token(settings).get();
     if (!token) return token.error();
     member.invitation = token->token;
   }
@@ -203,14 +203,14 @@ Result<TeamInfo> set_up_team(const Call& call, const Client& client, const std::
                             .limit = team.limit,
                             .class_max = team.class_max,
                             .keep_others = true};
-    if (const auto set = client.set_quota(project->role, quota).get(); !set)
+    if (const auto set = client.role_api().set_quota(project->role, quota).get(); !set)
       return incomplete(set.error());
   }
   TeamInfo info{.project = name, .role = project->role};
   for (const std::string& member : team.members) {
     if (std::ranges::count(info.members, member, &TeamMember::name) > 0) continue;
     if (const auto ended = call.ended()) return incomplete(*ended);
-    const auto granted = client.with_project(name).grant(member, team.rights).get();
+    const auto granted = client.with_project(name).access_api().grant(member, team.rights).get();
     if (!granted) return incomplete(granted.error());
     info.members.push_back({.name = member});
   }
@@ -224,11 +224,12 @@ Result<TeamInfo> set_up_team(const Call& call, const Client& client, const std::
 
 namespace cluster {
 
-Op<TeamInfo> Client::create_team(std::string name, TeamOptions settings) const {
+Op<TeamInfo> Client::ProjectApi::create_team(std::string name, TeamOptions settings) const {
   if (settings.rights.empty()) settings.rights = {"developer"};
-  return calls::start_on_thread(*this, calls::set_up_team,
-                                ClientAccess::borrow(*this, options_.cancel).with(options_),
-                                std::move(name), std::move(settings));
+  return calls::start_on_thread(
+      client_, calls::set_up_team,
+      ClientAccess::borrow(client_, client_.options_.cancel).with(client_.options_),
+      std::move(name), std::move(settings));
 }
 
 }  // namespace cluster

@@ -66,14 +66,15 @@ Result<void> record_backups(const Call& call, const std::vector<VolumeBackupInfo
 
 namespace cluster {
 
-Op<std::vector<VolumeBackupInfo>> Client::volume_backups(VolumeBackupListOptions options) const {
-  if (!options.name.empty()) options.name = qualified_name(project_, options.name);
-  return calls::start_on_thread(*this, calls::volume_backups_call, std::move(options.name));
+Op<std::vector<VolumeBackupInfo>> Client::VolumeApi::list_backups(
+    VolumeBackupListOptions options) const {
+  if (!options.name.empty()) options.name = qualified_name(client_.project_, options.name);
+  return calls::start_on_thread(client_, calls::volume_backups_call, std::move(options.name));
 }
 
-Op<void> Client::forget_volume_backup(std::string name, std::string place) const {
-  name = qualified_name(project_, name);
-  return calls::start_on_thread(*this, calls::forget_backup_call, std::move(name),
+Op<void> Client::VolumeApi::forget_backup(std::string name, std::string place) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start_on_thread(client_, calls::forget_backup_call, std::move(name),
                                 std::move(place));
 }
 

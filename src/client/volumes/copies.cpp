@@ -137,24 +137,25 @@ Result<void> copy_volume_work(const std::string& volume, const std::string& copy
 
 namespace cluster {
 
-Op<VolumeResult> Client::snapshot_volumes(std::string source, SnapshotVolumeOptions options) const {
-  source = qualified_name(project_, source);
+Op<VolumeResult> Client::VolumeApi::snapshot(std::string source,
+                                             SnapshotVolumeOptions options) const {
+  source = qualified_name(client_.project_, source);
   const auto key = calls::call_key(options.idempotency_key, "snapshot_volumes", source,
                                    options.name, options.agent);
   return calls::run_volume_work(
-      *this, calls::keyed_work(key, std::bind_front(calls::snapshot_volumes_work, std::move(source),
-                                                    std::move(options))));
+      client_, calls::keyed_work(key, std::bind_front(calls::snapshot_volumes_work,
+                                                      std::move(source), std::move(options))));
 }
 
-Op<VolumeResult> Client::copy_volume(std::string volume, std::string copy,
-                                     CopyVolumeOptions options) const {
-  volume = qualified_name(project_, volume);
+Op<VolumeResult> Client::VolumeApi::copy(std::string volume, std::string copy,
+                                         CopyVolumeOptions options) const {
+  volume = qualified_name(client_.project_, volume);
   copy = qualified_name(project_of_name(volume), copy);
   const auto key = calls::call_key(options.idempotency_key, "copy_volume", volume, copy, options.to,
                                    options.force, options.agent);
   return calls::run_volume_work(
-      *this, calls::keyed_work(key, std::bind_front(calls::copy_volume_work, std::move(volume),
-                                                    std::move(copy), std::move(options))));
+      client_, calls::keyed_work(key, std::bind_front(calls::copy_volume_work, std::move(volume),
+                                                      std::move(copy), std::move(options))));
 }
 
 }  // namespace cluster

@@ -1,4 +1,4 @@
-// `Client::grow_volume`: deploys a version of a service in which a volume is larger.
+// `VolumeApi::grow`: deploys a version of a service in which a volume is larger.
 #include "client/receipts.hpp"
 #include "client/services/deployments.hpp"
 #include "client/steps/on_thread.hpp"
@@ -40,11 +40,11 @@ Result<Deployment> grow_volume_call(const Call& call, const std::string& volume,
 
 namespace cluster {
 
-Op<Deployment> Client::grow_volume(std::string volume, std::uint64_t bytes,
-                                   VolumeLookupOptions lookup, ChangeOptions options) const {
-  volume = qualified_name(project_, volume);
+Op<Deployment> Client::VolumeApi::grow(std::string volume, std::uint64_t bytes,
+                                       VolumeLookupOptions lookup, ChangeOptions options) const {
+  volume = qualified_name(client_.project_, volume);
   if (options.idempotency_key.empty()) options.idempotency_key = lookup.idempotency_key;
-  return calls::start_on_thread(*this, calls::grow_volume_call, std::move(volume), bytes,
+  return calls::start_on_thread(client_, calls::grow_volume_call, std::move(volume), bytes,
                                 std::move(lookup), std::move(options));
 }
 

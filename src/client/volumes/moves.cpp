@@ -134,25 +134,25 @@ Op<VolumeMoveInfo> wait_move_call(Call call, VolumeMoveInfo move) {
 
 namespace cluster {
 
-Op<VolumeMoveInfo> Client::move_volume(std::string volume, MoveVolumeOptions target,
-                                       ChangeOptions options) const {
-  volume = qualified_name(project_, volume);
-  return calls::start_on_thread(*this, calls::move_volume_call, std::move(volume),
+Op<VolumeMoveInfo> Client::VolumeApi::move(std::string volume, MoveVolumeOptions target,
+                                           ChangeOptions options) const {
+  volume = qualified_name(client_.project_, volume);
+  return calls::start_on_thread(client_, calls::move_volume_call, std::move(volume),
                                 std::move(target), std::move(options));
 }
 
-Op<void> Client::cancel_volume_move(std::string volume, ChangeOptions options) const {
-  volume = qualified_name(project_, volume);
-  return calls::start_on_thread(*this, calls::cancel_volume_move_call, std::move(volume),
+Op<void> Client::VolumeApi::cancel_move(std::string volume, ChangeOptions options) const {
+  volume = qualified_name(client_.project_, volume);
+  return calls::start_on_thread(client_, calls::cancel_volume_move_call, std::move(volume),
                                 std::move(options));
 }
 
-Op<VolumeMoveInfo> Client::wait(VolumeMoveInfo move) const {
-  return calls::start(*this, calls::wait_move_call, std::move(move));
+Op<VolumeMoveInfo> Client::VolumeApi::wait(VolumeMoveInfo move) const {
+  return calls::start(client_, calls::wait_move_call, std::move(move));
 }
 
-Stream<VolumeMoveInfo> Client::watch_volume_move(VolumeMoveInfo move) const {
-  return calls::stream<VolumeMoveInfo>(*this,
+Stream<VolumeMoveInfo> Client::VolumeApi::watch(VolumeMoveInfo move) const {
+  return calls::stream<VolumeMoveInfo>(client_,
                                        std::make_shared<calls::VolumeMoveSource>(std::move(move)));
 }
 

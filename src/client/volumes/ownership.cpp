@@ -119,29 +119,29 @@ Result<std::vector<VolumeRef>> assign_volume_call(const std::string& volume,
 
 namespace cluster {
 
-Op<VolumeRef> Client::use_volume(std::string volume, UseVolumeOptions choice,
-                                 ChangeOptions options) const {
-  volume = qualified_name(project_, volume);
-  choice.instance = qualified_name(project_, choice.instance);
-  return calls::start_on_thread(*this, calls::use_volume_call, std::move(volume), std::move(choice),
-                                std::move(options));
+Op<VolumeRef> Client::VolumeApi::use(std::string volume, UseVolumeOptions choice,
+                                     ChangeOptions options) const {
+  volume = qualified_name(client_.project_, volume);
+  choice.instance = qualified_name(client_.project_, choice.instance);
+  return calls::start_on_thread(client_, calls::use_volume_call, std::move(volume),
+                                std::move(choice), std::move(options));
 }
 
-Op<std::vector<VolumeRef>> Client::assign_volume(std::string volume, std::string role,
-                                                 VolumeLookupOptions options) const {
-  volume = qualified_name(project_, volume);
+Op<std::vector<VolumeRef>> Client::VolumeApi::assign(std::string volume, std::string role,
+                                                     VolumeLookupOptions options) const {
+  volume = qualified_name(client_.project_, volume);
   const auto key =
       calls::call_key(options.idempotency_key, "assign_volume", volume, role, options.agent);
-  return calls::change_volumes_once(*this, key,
+  return calls::change_volumes_once(client_, key,
                                     std::bind_front(calls::assign_volume_call, std::move(volume),
                                                     std::move(role), std::move(options)));
 }
 
-Op<std::vector<VolumeRef>> Client::share_volume(std::string volume,
-                                                VolumeLookupOptions options) const {
-  volume = qualified_name(project_, volume);
+Op<std::vector<VolumeRef>> Client::VolumeApi::share(std::string volume,
+                                                    VolumeLookupOptions options) const {
+  volume = qualified_name(client_.project_, volume);
   const auto key = calls::call_key(options.idempotency_key, "share_volume", volume, options.agent);
-  return calls::change_volumes_once(*this, key,
+  return calls::change_volumes_once(client_, key,
                                     std::bind_front(calls::assign_volume_call, std::move(volume),
                                                     std::nullopt, std::move(options)));
 }

@@ -300,26 +300,27 @@ Op<VolumeProtectionList> get_volume_protection(Call call, std::string name) {
 
 namespace cluster {
 
-Op<VolumeProtectionList> Client::volume_protection(VolumeBackupListOptions options) const {
-  options.name = qualified_name(project_, options.name);
-  return calls::start(*this, calls::get_volume_protection, std::move(options.name));
+Op<VolumeProtectionList> Client::VolumeApi::protection(VolumeBackupListOptions options) const {
+  options.name = qualified_name(client_.project_, options.name);
+  return calls::start(client_, calls::get_volume_protection, std::move(options.name));
 }
 
-Op<VolumeResult> Client::recover_volumes(std::string name, RecoverVolumeOptions options) const {
-  name = qualified_name(project_, name);
-  for (std::string& volume : options.allow_empty_for) volume = qualified_name(project_, volume);
-  const std::string project(name.empty() ? project_ : project_of_name(name));
+Op<VolumeResult> Client::VolumeApi::recover(std::string name, RecoverVolumeOptions options) const {
+  name = qualified_name(client_.project_, name);
+  for (std::string& volume : options.allow_empty_for)
+    volume = qualified_name(client_.project_, volume);
+  const std::string project(name.empty() ? client_.project_ : project_of_name(name));
   options.new_name = qualified_name(project, options.new_name);
   const auto key = calls::key_of_recovery(name, options);
   return calls::run_volume_work(
-      *this, calls::keyed_work(
-                 key, std::bind_front(calls::recover_work, std::move(name), std::move(options))));
+      client_, calls::keyed_work(
+                   key, std::bind_front(calls::recover_work, std::move(name), std::move(options))));
 }
 
-Op<void> Client::remove_recovery_points(std::string name,
-                                        RemoveRecoveryPointsOptions options) const {
-  name = qualified_name(project_, name);
-  return calls::start_on_thread(*this, calls::remove_points_call, std::move(name),
+Op<void> Client::VolumeApi::remove_recovery_points(std::string name,
+                                                   RemoveRecoveryPointsOptions options) const {
+  name = qualified_name(client_.project_, name);
+  return calls::start_on_thread(client_, calls::remove_points_call, std::move(name),
                                 std::move(options.id));
 }
 

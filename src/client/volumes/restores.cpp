@@ -72,14 +72,15 @@ Result<VolumeRestoreList> cancel_restores_call(const Call& call, const std::stri
 
 namespace cluster {
 
-Op<VolumeRestoreList> Client::volume_restores(VolumeBackupListOptions options) const {
-  return calls::start(*this, calls::list_volume_restores, qualified_name(project_, options.name));
+Op<VolumeRestoreList> Client::VolumeApi::list_restores(VolumeBackupListOptions options) const {
+  return calls::start(client_, calls::list_volume_restores,
+                      qualified_name(client_.project_, options.name));
 }
 
-Op<VolumeRestoreList> Client::cancel_volume_restore(std::string name,
-                                                    CancelRestoreOptions options) const {
-  return calls::start_on_thread(*this, calls::cancel_restores_call, qualified_name(project_, name),
-                                std::move(options));
+Op<VolumeRestoreList> Client::VolumeApi::cancel_restore(std::string name,
+                                                        CancelRestoreOptions options) const {
+  return calls::start_on_thread(client_, calls::cancel_restores_call,
+                                qualified_name(client_.project_, name), std::move(options));
 }
 
 }  // namespace cluster

@@ -239,32 +239,32 @@ VolumeWork keyed_restore(std::string name, std::string place, VolumeRestoreOptio
 
 namespace cluster {
 
-Op<VolumeResult> Client::back_up_volumes(std::string name, std::string place,
-                                         VolumeBackupOptions options) const {
-  name = qualified_name(project_, name);
+Op<VolumeResult> Client::VolumeApi::back_up(std::string name, std::string place,
+                                            VolumeBackupOptions options) const {
+  name = qualified_name(client_.project_, name);
   return calls::run_volume_work(
-      *this, calls::keyed_backup(std::move(name), std::move(place), std::move(options)));
+      client_, calls::keyed_backup(std::move(name), std::move(place), std::move(options)));
 }
 
-Op<VolumeResult> Client::restore_volumes(std::string name, std::string place,
-                                         VolumeRestoreOptions options) const {
-  name = qualified_name(project_, name);
+Op<VolumeResult> Client::VolumeApi::restore(std::string name, std::string place,
+                                            VolumeRestoreOptions options) const {
+  name = qualified_name(client_.project_, name);
   return calls::run_volume_work(
-      *this, calls::keyed_restore(std::move(name), std::move(place), std::move(options)));
+      client_, calls::keyed_restore(std::move(name), std::move(place), std::move(options)));
 }
 
-Stream<VolumeResult> Client::back_up_volumes_with_progress(std::string name, std::string place,
-                                                           VolumeBackupOptions options) const {
-  name = qualified_name(project_, name);
+Stream<VolumeResult> Client::VolumeApi::back_up_with_progress(std::string name, std::string place,
+                                                              VolumeBackupOptions options) const {
+  name = qualified_name(client_.project_, name);
   return calls::stream_volume_work(
-      *this, calls::keyed_backup(std::move(name), std::move(place), std::move(options)));
+      client_, calls::keyed_backup(std::move(name), std::move(place), std::move(options)));
 }
 
-Stream<VolumeResult> Client::restore_volumes_with_progress(std::string name, std::string place,
-                                                           VolumeRestoreOptions options) const {
-  name = qualified_name(project_, name);
+Stream<VolumeResult> Client::VolumeApi::restore_with_progress(std::string name, std::string place,
+                                                              VolumeRestoreOptions options) const {
+  name = qualified_name(client_.project_, name);
   return calls::stream_volume_work(
-      *this, calls::keyed_restore(std::move(name), std::move(place), std::move(options)));
+      client_, calls::keyed_restore(std::move(name), std::move(place), std::move(options)));
 }
 
 }  // namespace cluster

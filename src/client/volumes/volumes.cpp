@@ -219,16 +219,16 @@ Result<std::vector<VolumeRef>> remove_volume_call(const std::string& name,
 
 namespace cluster {
 
-Op<VolumeList> Client::volumes(VolumeLookupOptions options) const {
-  return calls::start_on_thread(*this, calls::volumes_call, std::move(options));
+Op<VolumeList> Client::VolumeApi::list(VolumeLookupOptions options) const {
+  return calls::start_on_thread(client_, calls::volumes_call, std::move(options));
 }
 
-Op<std::vector<VolumeRef>> Client::remove_volume(std::string volume,
-                                                 VolumeLookupOptions options) const {
-  volume = qualified_name(project_, volume);
+Op<std::vector<VolumeRef>> Client::VolumeApi::remove(std::string volume,
+                                                     VolumeLookupOptions options) const {
+  volume = qualified_name(client_.project_, volume);
   const auto key = calls::call_key(options.idempotency_key, "remove_volume", volume, options.agent);
   return calls::change_volumes_once(
-      *this, key,
+      client_, key,
       std::bind_front(calls::remove_volume_call, std::move(volume), std::move(options)));
 }
 

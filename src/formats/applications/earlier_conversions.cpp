@@ -71,11 +71,11 @@ Result<std::string> find_unsaved_files(const Client& client, const JobSpec& job)
   const auto paths = added_image_volumes(client, job);
   if (!paths) return paths.error();
   if (paths->empty()) return std::string();
-  const auto tasks = client.tasks({.job = job.name}).get();
+  const auto tasks = client.task_api().list({.job = job.name}).get();
   if (!tasks) return tasks.error();
   for (const TaskInfo& task : *tasks) {
     if (task.state != TaskState::running) continue;
-    const auto changes = client.file_changes(task.id).get();
+    const auto changes = client.task_api().file_changes(task.id).get();
     if (!changes) return changes.error();
     for (const std::string& path : *paths) {
       const auto is_inside = [&](const FileChange& one) {
@@ -96,7 +96,7 @@ Result<bool> is_served_by_batch(const ApplicationRun& run, const JobSpec& packed
     if (packed.stages.front().settings.restart_when == RestartCondition::always) return false;
     if (batch.state == JobState::active && !may_stay_a_batch(run.spec, packed)) return false;
   }
-  const auto earlier = run.client.job_spec(batch.id).get();
+  const auto earlier = run.client.job_api().spec(batch.id).get();
   if (!earlier) return earlier.error();
   // A batch does the same work if only the owner of its volumes has changed.
   const bool has_new_owner = keeps_a_volume(*earlier) != keeps_a_volume(packed);
@@ -111,7 +111,7 @@ Result<void> check_unsaved_files(ApplicationRun& run) {
     if (run.options.force || !tasks.image_volumes ||
         !run.notes.contains(std::string(job_note_prefix) + name))
       continue;
-    const auto earlier = run.client.service_spec(name).get();
+    const auto earlier = run.client.service_api().spec(name).get();
     if (!earlier && earlier.error().code != Errc::not_found) return earlier.error();
     if (!earlier || !is_earlier_conversion(*earlier, job.spec)) continue;
     const auto found = find_unsaved_files(run.client, job.spec);

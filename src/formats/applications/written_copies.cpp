@@ -41,7 +41,7 @@ Result<WrittenCopies> find_written_copies(ApplicationRun& run, const DirectoryVo
     if (std::ranges::none_of(deployed->volumes, is_written)) continue;
     copies.services.push_back(job);
     const auto upload = std::ranges::find(deployed->uploads, volume.upload, &Upload::path);
-    const auto tasks = run.client.tasks({.job = job->spec.name}).get();
+    const auto tasks = run.client.task_api().list({.job = job->spec.name}).get();
     if (!tasks) return tasks.error();
     for (const TaskInfo& task : *tasks) {
       if (task.agent.empty() || task.state == TaskState::dropped || task.reason == "launch_failed")

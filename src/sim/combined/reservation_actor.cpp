@@ -82,7 +82,7 @@ class ReservationActor final : public Actor {
     scene_.request(wire::ChangeProjectRequest{.name = owner, .action = action, .role = owner});
   }
 
-  // Sends what `Client::remove_project` sends. The state must refuse to unreserve a volume's disk.
+  // Sends what `ProjectApi::remove` sends. The state must refuse to unreserve a volume's disk.
   void clear(const AgentRecord& agent, std::uint64_t revision) {
     if (!agent.reservations.empty()) scene_.request(request_for(agent, Kind::unreserve));
     if (!has_ready_volume(agent)) return;

@@ -11,9 +11,9 @@ JobSpec idle_service() {
 }
 
 Op<Deployment> deploy_and_scale(Client client, JobSpec spec) {
-  const auto deployed = co_await client.deploy(spec);
+  const auto deployed = co_await client.service_api().deploy(spec);
   if (!deployed) co_return deployed;
-  co_return co_await client.scale("web", 5);
+  co_return co_await client.service_api().scale("web", 5);
 }
 
 Op<Deployment> deploy_and_scale_by_group(Client client, JobSpec spec) {
@@ -52,13 +52,15 @@ TEST_CASE("a client that was given only the leader's address survives its end", 
   const std::size_t leader = cluster.leader();
   const Client client =
       value_of(Client::connect(cluster.runtime, {.masters = {cluster.endpoints[leader]}}));
-  const Deployment first = value_of(client.deploy(idle_service(), {.idempotency_key = "first"}));
-  value_of(client.scale("web", 4));
+  const Deployment first =
+      value_of(client.service_api().deploy(idle_service(), {.idempotency_key = "first"}));
+  value_of(client.service_api().scale("web", 4));
 
   cluster.nodes[leader].close();
 
-  CHECK(value_of(client.deploy(idle_service(), {.idempotency_key = "first"})) == first);
-  CHECK(value_of(client.service("web")).instances == 4);
+  CHECK(value_of(client.service_api().deploy(idle_service(), {.idempotency_key = "first"})) ==
+        first);
+  CHECK(value_of(client.service_api().get("web")).instances == 4);
 }
 
 TEST_CASE("an open call ends with its timeout, its cancellation or its client", "[client]") {
@@ -67,20 +69,20 @@ TEST_CASE("an open call ends with its timeout, its cancellation or its client", 
                              .timeout = std::chrono::hours(1)};
   auto client = std::make_unique<Client>(value_of(Client::connect(runtime, nobody)));
 
-  CHECK(error_of(client->with({.timeout = std::chrono::milliseconds(20)}).jobs()).code ==
+  CHECK(error_of(client->with({.timeout = std::chrono::milliseconds(20)}).job_api().list()).code ==
         Errc::timed_out);
 
   const std::stop_source stop;
-  auto cancelled = client->with({.cancel = stop.get_token()}).scale("web", 1);
+  auto cancelled = client->with({.cancel = stop.get_token()}).service_api().scale("web", 1);
   stop.request_stop();
   const auto cancelled_result = error_of(std::move(cancelled));
   CHECK(cancelled_result.code == Errc::cancelled);
 
-  auto of_destroyed_stream = client->events().next();
+  auto of_destroyed_stream = client->monitoring_api().events().next();
   const auto of_destroyed_stream_result = error_of(std::move(of_destroyed_stream));
   CHECK(of_destroyed_stream_result.code == Errc::cancelled);
 
-  auto closed = client->jobs();
+  auto closed = client->job_api().list();
   client.reset();
   const auto closed_result = error_of(std::move(closed));
   CHECK(closed_result.code == Errc::closed);
@@ -89,21 +91,22 @@ TEST_CASE("an open call ends with its timeout, its cancellation or its client", 
 TEST_CASE("the client of a node ends with the node", "[client]") {
   EmbeddedCluster cluster(1, 0);
   const Client client = cluster.nodes[0].client();
-  auto without_agents = client.wait(value_of(client.deploy(idle_service())));
+  auto without_agents =
+      client.service_api().wait(value_of(client.service_api().deploy(idle_service())));
 
   cluster.nodes[0].close();
 
   const auto without_agents_result = error_of(std::move(without_agents));
   CHECK(without_agents_result.code == Errc::closed);
-  CHECK(error_of(client.jobs()).code == Errc::closed);
+  CHECK(error_of(client.job_api().list()).code == Errc::closed);
 }
 
 TEST_CASE("a blocking wait in a continuation of a client fails instead of hanging", "[client]") {
   EmbeddedCluster cluster(1, 0);
   const Client client = cluster.connect();
   std::promise<Errc> inner;
-  client.deploy(idle_service()).then([&](const Result<Deployment>& deployment) {
-    inner.set_value(client.wait(*deployment).get().error().code);
+  client.service_api().deploy(idle_service()).then([&](const Result<Deployment>& deployment) {
+    inner.set_value(client.service_api().wait(*deployment).get().error().code);
   });
   CHECK(inner.get_future().get() == Errc::would_deadlock);
 }
@@ -114,13 +117,14 @@ TEST_CASE("expected revisions also hold through a node's socket", "[client]") {
       value_of(Client::connect(cluster.runtime, {.socket = cluster.folder + "/0"}));
   const ChangeOptions read{
       .expected_revision =
-          value_of(client.set_secret("password", Bytes("1"), {.expected_revision = 0})).revision};
+          value_of(client.secret_api().set("password", Bytes("1"), {.expected_revision = 0}))
+              .revision};
 
-  value_of(client.set_secret("password", Bytes("22"), read));
+  value_of(client.secret_api().set("password", Bytes("22"), read));
 
-  CHECK(error_of(client.set_secret("password", Bytes("333"), read)).code == Errc::conflict);
-  CHECK(error_of(client.remove_secret("password", read)).code == Errc::conflict);
-  CHECK(value_of(client.secret("password")).size == 2);
+  CHECK(error_of(client.secret_api().set("password", Bytes("333"), read)).code == Errc::conflict);
+  CHECK(error_of(client.secret_api().remove("password", read)).code == Errc::conflict);
+  CHECK(value_of(client.secret_api().get("password")).size == 2);
 }
 
 TEST_CASE("a client needs an address, and sends no token in plain text", "[client]") {
@@ -128,7 +132,8 @@ TEST_CASE("a client needs an address, and sends no token in plain text", "[clien
   CHECK(Client::connect(runtime, {}).error().code == Errc::invalid_argument);
   const Client client =
       value_of(Client::connect(runtime, {.masters = {{.host = "0.0.0.0", .port = free_port()}}}));
-  CHECK_THAT(error_of(client.with_token("secret").jobs()).context, Catch::Contains("plain text"));
+  CHECK_THAT(error_of(client.with_token("secret").job_api().list()).context,
+             Catch::Contains("plain text"));
 }
 
 }  // namespace cluster::test

@@ -49,7 +49,7 @@ TEST_CASE("an embedded DNS server follows deployments and outlasts its node", "[
   CHECK_FALSE(resolves_shop(server));
 
   const auto spec = JobSpec::parse("name = 'shop'\nkind = 'service'\nshell = 'exec sleep 600'");
-  value_of(cluster.nodes[0].client().deploy(value_of(spec)));
+  value_of(cluster.nodes[0].client().service_api().deploy(value_of(spec)));
   CHECK(comes_true([&] { return resolves_shop(server); }));
 
   cluster.nodes[0].close();

@@ -62,7 +62,7 @@ class EmbeddedCluster {
   // Returns the index of the leading member.
   std::size_t leader() {
     for (;;) {
-      value_of(connect().agents());
+      value_of(connect().agent_api().list());
       for (std::size_t i = 0; i < endpoints.size(); ++i) {
         if (nodes[i].status().leadership.is_self) return i;
       }

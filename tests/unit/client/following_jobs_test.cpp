@@ -13,8 +13,8 @@ using FollowedTexts = std::vector<std::string>;
 
 JobHandle submit_followed(const Client& client, const std::string& id, const std::string& name,
                           const std::string& shell = "true") {
-  return value_of(
-      client.submit({.id = JobId(id), .name = name, .stages = {{.command = {.shell = shell}}}}));
+  return value_of(client.job_api().submit(
+      {.id = JobId(id), .name = name, .stages = {{.command = {.shell = shell}}}}));
 }
 
 TEST_CASE("a search for jobs applies each of its filters", "[client][jobs]") {
@@ -22,10 +22,10 @@ TEST_CASE("a search for jobs applies each of its filters", "[client][jobs]") {
   const Client admin = cluster.connect();
   const FollowedTexts ids{"a1", "b1", "b2", "c1"};  // They order the jobs of one millisecond.
   for (const std::string& id : ids) submit_followed(admin, id, id.substr(0, 1));
-  value_of(admin.wait(value_of(admin.stop_job(ids[1]))));
-  const JobInfo last = value_of(admin.wait(value_of(admin.stop_job(ids[2]))));
+  value_of(admin.job_api().wait(value_of(admin.job_api().stop(ids[1]))));
+  const JobInfo last = value_of(admin.job_api().wait(value_of(admin.job_api().stop(ids[2]))));
   const auto found = [&](const JobSearchOptions& filter) {
-    const JobSearch search = value_of(admin.search_jobs(filter));
+    const JobSearch search = value_of(admin.job_api().search(filter));
     FollowedTexts selected;
     for (const JobInfo& job : search.jobs) selected.push_back(job.id);
     return selected;
@@ -38,38 +38,40 @@ TEST_CASE("a search for jobs applies each of its filters", "[client][jobs]") {
   CHECK(found({.since = last.ended_at + std::chrono::seconds(1)}) == FollowedTexts{ids[0], ids[3]});
   CHECK(found({.states = {"stopped"}, .limit = 1}) == FollowedTexts{ids[2]});
   CHECK(found({.ended_max = 1}) == FollowedTexts{ids[0], ids[2], ids[3]});
-  CHECK(value_of(admin.search_jobs({.limit = 0})).omitted == 4);
-  CHECK(value_of(admin.with_project("shop").search_jobs({.limit = 0})).omitted == 0);
-  CHECK(error_of(admin.search_jobs({.states = {"done"}})).code == Errc::invalid_argument);
-  CHECK(value_of(admin.job("b")).id == ids[2]);
+  CHECK(value_of(admin.job_api().search({.limit = 0})).omitted == 4);
+  CHECK(value_of(admin.with_project("shop").job_api().search({.limit = 0})).omitted == 0);
+  CHECK(error_of(admin.job_api().search({.states = {"done"}})).code == Errc::invalid_argument);
+  CHECK(value_of(admin.job_api().get("b")).id == ids[2]);
 }
 
 TEST_CASE("a failure has its last lines until the task succeeds", "[client][jobs]") {
   EmbeddedCluster cluster;
   const Client client = cluster.connect();
-  value_of(client.wait(submit_followed(client, "f1", "flaky", R"(test $CLUSTER_ATTEMPT = 2 && exit
+  value_of(client.job_api().wait(
+      submit_followed(client, "f1", "flaky", R"(test $CLUSTER_ATTEMPT = 2 && exit
       seq 100; { seq 99999 | tr '\n' '\r'; printf '\n\377\n%02000d' 7; } >&2; exit 3)")));
 
-  const auto failures = value_of(client.failures("flaky", {.lines = 3}));
+  const auto failures = value_of(client.job_api().failures("flaky", {.lines = 3}));
 
   REQUIRE(failures.size() == 1);
   CHECK(failures[0].problem.empty());
   CHECK(failures[0].standard_output == FollowedTexts{"98", "99", "100"});
   const std::string cut = std::string(500, '0') + " ... " + std::string(499, '0') + "7";
   CHECK(failures[0].standard_error == FollowedTexts{"99999", "\xef\xbf\xbd", cut});
-  CHECK(error_of(client.failures("other")).code == Errc::not_found);
-  CHECK(error_of(client.failures("flaky", {.lines = 1001})).code == Errc::invalid_argument);
+  CHECK(error_of(client.job_api().failures("other")).code == Errc::not_found);
+  CHECK(error_of(client.job_api().failures("flaky", {.lines = 1001})).code ==
+        Errc::invalid_argument);
 
   const Client cut_off =
       intercepted_client(cluster, [](admin::Envelope request, calls::Backend& network) {
         if (!request.agent) return network.send(std::move(request));
         return Op<wire::AdminBody>::ready(Error{Errc::unreachable, "no route"});
       });
-  CHECK(value_of(cut_off.failures("flaky")).at(0).problem == "no route");
+  CHECK(value_of(cut_off.job_api().failures("flaky")).at(0).problem == "no route");
 
-  value_of(client.wait(value_of(client.retry_job("flaky"))));
-  CHECK(value_of(client.failures("flaky")).empty());
-  CHECK(value_of(client.failures(failures[0].task.id)).size() == 1);
+  value_of(client.job_api().wait(value_of(client.job_api().retry("flaky"))));
+  CHECK(value_of(client.job_api().failures("flaky")).empty());
+  CHECK(value_of(client.job_api().failures(failures[0].task.id)).size() == 1);
 }
 
 Op<wire::AdminBody> repeat_first_response(Op<wire::AdminBody> sent,
@@ -83,9 +85,9 @@ Op<wire::AdminBody> repeat_first_response(Op<wire::AdminBody> sent,
 TEST_CASE("a retry does not undo a correction that it has not read", "[client][jobs]") {
   EmbeddedCluster cluster(1, 0);
   const Client other = cluster.connect();
-  value_of(other.volume_restores());  // This waits for the latest format.
+  value_of(other.volume_api().list_restores());  // This waits for the latest format.
   const auto stop = [&](const JobHandle& job) {
-    return value_of(other.wait(value_of(other.stop_job(job.id))));
+    return value_of(other.job_api().wait(value_of(other.job_api().stop(job.id))));
   };
   stop(submit_followed(other, "r1", "raced"));
   std::optional<wire::AdminBody> first;
@@ -95,13 +97,14 @@ TEST_CASE("a retry does not undo a correction that it has not read", "[client][j
         return repeat_first_response(network.send(std::move(request)), &first);
       });
   const RerunOptions more_memory{.resources = value_of(Resources::parse("mem:512"))};
-  value_of(stale.job("raced"));
-  stop(value_of(other.rerun_job("raced", {.resources = value_of(Resources::parse("cpus:3"))})));
+  value_of(stale.job_api().get("raced"));
+  stop(value_of(
+      other.job_api().rerun("raced", {.resources = value_of(Resources::parse("cpus:3"))})));
 
-  CHECK(error_of(stale.rerun_job("raced", more_memory)).code == Errc::conflict);
+  CHECK(error_of(stale.job_api().rerun("raced", more_memory)).code == Errc::conflict);
 
-  value_of(other.rerun_job("raced", more_memory));
-  const JobInfo job = value_of(other.job("raced"));
+  value_of(other.job_api().rerun("raced", more_memory));
+  const JobInfo job = value_of(other.job_api().get("raced"));
   CHECK(job.spec.value().stages.at(0).resources == value_of(Resources::parse("cpus:3;mem:512")));
 }
 

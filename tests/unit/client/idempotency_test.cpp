@@ -15,7 +15,7 @@ JobSpec sleeper(const std::string& name, const std::string& more = "") {
 }
 
 void deploy_database(const Client& client) {
-  value_of(client.wait(value_of(client.deploy(sleeper("db", R"(
+  value_of(client.service_api().wait(value_of(client.service_api().deploy(sleeper("db", R"(
       kind = "service"
       ordered = true
       volumes = ["data:data"]
@@ -24,14 +24,15 @@ void deploy_database(const Client& client) {
 
 // Leaves the removed project "shop" with one volume and one secret.
 void fill_and_close_shop(const Client& client) {
-  value_of(client.create_project("shop"));
+  value_of(client.project_api().create("shop"));
   deploy_database(client.with_project("shop"));
-  value_of(client.set_secret("shop~password", Bytes("x")));
-  value_of(client.remove_project("shop"));
+  value_of(client.secret_api().set("shop~password", Bytes("x")));
+  value_of(client.project_api().remove("shop"));
 }
 
 std::size_t volumes_and_secrets(const Client& client) {
-  return value_of(client.volumes()).volumes.size() + value_of(client.secrets()).size();
+  return value_of(client.volume_api().list()).volumes.size() +
+         value_of(client.secret_api().list()).size();
 }
 
 // Returns a client whose calls are interrupted before their first request of this kind.
@@ -54,21 +55,21 @@ TEST_CASE("a repeated removal leaves a later project of that name alone", "[clie
   const Client client = cluster.connect();
   const Client older = intercepted_client(cluster, send_without_receipts);
   const auto remove = [](const Client& by, const char* key) {
-    return by.remove_project("shop", {.volumes = true}, with_key(key));
+    return by.project_api().remove("shop", {.volumes = true}, with_key(key));
   };
-  value_of(client.create_project("shop"));
+  value_of(client.project_api().create("shop"));
   value_of(remove(client, "finished"));
-  value_of(client.create_project("shop"));
+  value_of(client.project_api().create("shop"));
   value_of(remove(older, "before the upgrade"));
-  value_of(client.create_project("shop"));
+  value_of(client.project_api().create("shop"));
   error_of(remove(interrupted_at<wire::GetSecrets>(cluster), "interrupted"));
   const std::array keys{"finished", "before the upgrade", "interrupted"};
 
   SECTION("if that is active") {
-    const ProjectInfo later = value_of(client.create_project("shop"));
+    const ProjectInfo later = value_of(client.project_api().create("shop"));
     for (const char* key : keys) value_of(remove(client, key));
-    CHECK(value_of(client.project("shop")) == later);
-    CHECK(error_of(client.remove_project("shop", {}, with_key("finished"))).code ==
+    CHECK(value_of(client.project_api().get("shop")) == later);
+    CHECK(error_of(client.project_api().remove("shop", {}, with_key("finished"))).code ==
           Errc::invalid_argument);
   }
   SECTION("if that was removed with its data kept") {
@@ -85,7 +86,7 @@ TEST_CASE("a repeated removal leaves a later project of that name alone", "[clie
 TEST_CASE("concurrent changes of one object yield their own results", "[client][keys]") {
   EmbeddedCluster cluster;
   const Client client = cluster.connect();
-  value_of(client.create_project("shop"));
+  value_of(client.project_api().create("shop"));
   std::vector<Op<SecretInfo>> secrets;
   std::vector<Op<RoleInfo>> roles;
   std::vector<Op<AgentInfo>> agents;
@@ -93,10 +94,10 @@ TEST_CASE("concurrent changes of one object yield their own results", "[client][
   constexpr std::size_t writers = 8;
 
   for (std::size_t i = 1; i <= writers; ++i) {
-    secrets.push_back(client.set_secret("password", Bytes(std::string(i, 'x'))));
-    roles.push_back(client.set_weight("eng", static_cast<double>(i)));
-    agents.push_back(client.label_agent("host-0", {.labels = {{"by", std::to_string(i)}}}));
-    projects.push_back(client.change_project("shop", {.notes = {{"by", std::to_string(i)}}}));
+    secrets.push_back(client.secret_api().set("password", Bytes(std::string(i, 'x'))));
+    roles.push_back(client.role_api().set_weight("eng", static_cast<double>(i)));
+    agents.push_back(client.agent_api().label("host-0", {.labels = {{"by", std::to_string(i)}}}));
+    projects.push_back(client.project_api().change("shop", {.notes = {{"by", std::to_string(i)}}}));
   }
 
   std::set<std::uint64_t> revisions;
@@ -108,9 +109,8 @@ TEST_CASE("concurrent changes of one object yield their own results", "[client][
     CHECK(value_of(agents[i - 1].get()).labels.at("by") == std::to_string(i));
     CHECK(value_of(projects[i - 1].get()).notes.at("by") == std::to_string(i));
   }
-  CHECK(
-      error_of(client.remove_secret("password", {.expected_revision = *revisions.begin()})).code ==
-      Errc::conflict);
+  CHECK(error_of(client.secret_api().remove("password", {.expected_revision = *revisions.begin()}))
+            .code == Errc::conflict);
 }
 
 TEST_CASE("a later leader yields the first results for objects that are gone", "[client][keys]") {
@@ -121,48 +121,49 @@ TEST_CASE("a later leader yields the first results for objects that are gone", "
   const PoolSpec pool{.name = "p", .provider = "none", .types = {{"m", "cpus:1;mem:1"}}};
   const auto program = [&] {
     return std::vector{
-        record_to_json(value_of(client.set_secret("password", Bytes("abc"), with_key("secret")))),
-        record_to_json(value_of(client.set_weight("eng", 3, with_key("weight")))),
-        record_to_json(value_of(client.create_project("shop", {}, with_key("project")))),
-        record_to_json(value_of(client.set_schedule(yearly, with_key("schedule")))),
-        std::to_string(value_of(client.set_pool(pool, with_key("pool"))).revision)};
+        record_to_json(
+            value_of(client.secret_api().set("password", Bytes("abc"), with_key("secret")))),
+        record_to_json(value_of(client.role_api().set_weight("eng", 3, with_key("weight")))),
+        record_to_json(value_of(client.project_api().create("shop", {}, with_key("project")))),
+        record_to_json(value_of(client.schedule_api().set(yearly, with_key("schedule")))),
+        std::to_string(value_of(client.pool_api().set(pool, with_key("pool"))).revision)};
   };
   const auto first = program();
-  value_of(client.remove_secret("password"));
-  value_of(client.remove_role("eng"));
-  value_of(client.remove_project("shop"));
-  value_of(client.remove_schedule("yearly"));
-  value_of(client.remove_pool("p", {.force = true}));
+  value_of(client.secret_api().remove("password"));
+  value_of(client.role_api().remove("eng"));
+  value_of(client.project_api().remove("shop"));
+  value_of(client.schedule_api().remove("yearly"));
+  value_of(client.pool_api().remove("p", {.force = true}));
 
   cluster.nodes[cluster.leader()].close();
 
   CHECK(program() == first);
-  CHECK(value_of(client.secrets()).empty());
-  CHECK(value_of(client.schedules()).empty());
+  CHECK(value_of(client.secret_api().list()).empty());
+  CHECK(value_of(client.schedule_api().list()).empty());
 }
 
 TEST_CASE("a repetition means the objects that its names meant first", "[client][keys]") {
   EmbeddedCluster cluster(1, 0);
   const Client client = cluster.connect();
-  const JobHandle job = value_of(client.submit(sleeper("sums")));
+  const JobHandle job = value_of(client.job_api().submit(sleeper("sums")));
   const JobSpec report = sleeper("report", "after_jobs = ['sums']");
-  const JobHandle follower = value_of(client.submit(report, with_key("follow")));
-  value_of(client.wait(value_of(client.stop_job("sums", with_key("stop")))));
-  value_of(client.stop_job("sums", with_key("nothing to stop")));
-  value_of(client.retry_job("sums", {}, with_key("retry")));
-  value_of(client.remove_role("eng", with_key("no weight")));
-  const JobHandle later = value_of(client.submit(sleeper("sums")));
-  value_of(client.set_weight("eng", 3));
+  const JobHandle follower = value_of(client.job_api().submit(report, with_key("follow")));
+  value_of(client.job_api().wait(value_of(client.job_api().stop("sums", with_key("stop")))));
+  value_of(client.job_api().stop("sums", with_key("nothing to stop")));
+  value_of(client.job_api().retry("sums", {}, with_key("retry")));
+  value_of(client.role_api().remove("eng", with_key("no weight")));
+  const JobHandle later = value_of(client.job_api().submit(sleeper("sums")));
+  value_of(client.role_api().set_weight("eng", 3));
 
-  CHECK(value_of(client.submit(report, with_key("follow"))).id == follower.id);
-  CHECK(value_of(client.stop_job("sums", with_key("stop"))).id == job.id);
-  CHECK(value_of(client.stop_job("sums", with_key("nothing to stop"))).id == job.id);
-  CHECK(value_of(client.retry_job("sums", {}, with_key("retry"))).id == job.id);
-  value_of(client.remove_role("eng", with_key("no weight")));
+  CHECK(value_of(client.job_api().submit(report, with_key("follow"))).id == follower.id);
+  CHECK(value_of(client.job_api().stop("sums", with_key("stop"))).id == job.id);
+  CHECK(value_of(client.job_api().stop("sums", with_key("nothing to stop"))).id == job.id);
+  CHECK(value_of(client.job_api().retry("sums", {}, with_key("retry"))).id == job.id);
+  value_of(client.role_api().remove("eng", with_key("no weight")));
 
-  CHECK_FALSE(is_terminal(value_of(client.job(later.id)).state));
-  CHECK(value_of(client.role("eng")).weight == Scalar::whole(3));
-  CHECK(error_of(client.stop_job("report", with_key("stop"))).code == Errc::invalid_argument);
+  CHECK_FALSE(is_terminal(value_of(client.job_api().get(later.id)).state));
+  CHECK(value_of(client.role_api().get("eng")).weight == Scalar::whole(3));
+  CHECK(error_of(client.job_api().stop("report", with_key("stop"))).code == Errc::invalid_argument);
 }
 
 TEST_CASE("a program that waits for its deployments can run again", "[client][keys]") {
@@ -170,11 +171,12 @@ TEST_CASE("a program that waits for its deployments can run again", "[client][ke
   const Client client = cluster.connect();
   const JobSpec web = sleeper("web", "kind = 'service'\ndeployment = { healthy_for = '300ms' }");
   const auto program = [&] {
-    const Deployment deployed = value_of(client.deploy(web, with_key("deploy")));
-    value_of(client.wait(deployed));
-    Deployment scaled = value_of(client.scale("web", 2, with_key("up")));
-    value_of(client.wait(scaled));
-    value_of(client.wait(value_of(client.scale("web", 1, with_key("down")))));
+    const Deployment deployed = value_of(client.service_api().deploy(web, with_key("deploy")));
+    value_of(client.service_api().wait(deployed));
+    Deployment scaled = value_of(client.service_api().scale("web", 2, with_key("up")));
+    value_of(client.service_api().wait(scaled));
+    value_of(client.service_api().wait(
+        value_of(client.service_api().scale("web", 1, with_key("down")))));
     return scaled;
   };
   const Deployment first = program();
@@ -182,15 +184,16 @@ TEST_CASE("a program that waits for its deployments can run again", "[client][ke
   CHECK(program().is_superseded);
 
   // The steps of a deployment are no conflict, but another change is.
-  const Deployment restart = value_of(client.restart("web"));
-  const ChangeOptions as_read{.expected_revision = value_of(client.service("web")).revision};
-  value_of(client.wait(restart));
-  value_of(client.scale("web", 0, as_read));
-  CHECK(error_of(client.scale("web", 3, as_read)).code == Errc::conflict);
+  const Deployment restart = value_of(client.service_api().restart("web"));
+  const ChangeOptions as_read{.expected_revision =
+                                  value_of(client.service_api().get("web")).revision};
+  value_of(client.service_api().wait(restart));
+  value_of(client.service_api().scale("web", 0, as_read));
+  CHECK(error_of(client.service_api().scale("web", 3, as_read)).code == Errc::conflict);
 
-  value_of(client.wait(value_of(client.remove_service("web"))));
+  value_of(client.service_api().wait(value_of(client.service_api().remove("web"))));
   CHECK(program() == first);
-  CHECK(value_of(client.services()).empty());
+  CHECK(value_of(client.service_api().list()).empty());
 }
 
 TEST_CASE("a repeated growth, move or choice of a volume changes nothing", "[client][keys]") {
@@ -200,28 +203,30 @@ TEST_CASE("a repeated growth, move or choice of a volume changes nothing", "[cli
   deploy_database(client);
 
   const auto grow = [&](std::uint64_t bytes) {
-    return client.grow_volume(volume, bytes, {}, with_key("grow"));
+    return client.volume_api().grow(volume, bytes, {}, with_key("grow"));
   };
   const Deployment grown = value_of(grow(20 << 20));
-  value_of(client.wait(grown));
-  value_of(client.wait(value_of(client.grow_volume(volume, 30 << 20))));
+  value_of(client.service_api().wait(grown));
+  value_of(client.service_api().wait(value_of(client.volume_api().grow(volume, 30 << 20))));
   CHECK(value_of(grow(20 << 20)).version == grown.version);
   CHECK(error_of(grow(40 << 20)).code == Errc::invalid_argument);
 
   // A second move would begin at the other agent.
-  const VolumeMoveInfo move = value_of(client.move_volume(volume, {}, with_key("move")));
-  const std::string home = value_of(client.wait(move)).to;
-  CHECK(record_to_json(value_of(client.move_volume(volume, {}, with_key("move")))) ==
+  const VolumeMoveInfo move = value_of(client.volume_api().move(volume, {}, with_key("move")));
+  const std::string home = value_of(client.volume_api().wait(move)).to;
+  CHECK(record_to_json(value_of(client.volume_api().move(volume, {}, with_key("move")))) ==
         record_to_json(move));
 
-  const auto empty = [&] { return client.use_volume(volume, {.empty = true}, with_key("use")); };
+  const auto empty = [&] {
+    return client.volume_api().use(volume, {.empty = true}, with_key("use"));
+  };
   const VolumeRef emptied = value_of(empty());
   CHECK(record_to_json(value_of(empty())) == record_to_json(emptied));
   // This client could not send the change again.
   const Client reader = interrupted_at<wire::ChangeServiceRequest>(cluster);
-  CHECK(record_to_json(value_of(reader.use_volume(volume, {.empty = true}, with_key("use")))) ==
-        record_to_json(emptied));
-  CHECK(error_of(client.use_volume(volume, {.agent = home}, with_key("use"))).code ==
+  CHECK(record_to_json(value_of(reader.volume_api().use(
+            volume, {.empty = true}, with_key("use")))) == record_to_json(emptied));
+  CHECK(error_of(client.volume_api().use(volume, {.agent = home}, with_key("use"))).code ==
         Errc::invalid_argument);
 }
 
@@ -230,72 +235,76 @@ TEST_CASE("a repeated change of volumes leaves later data alone", "[client][keys
   const Client client = cluster.connect();
   const std::string file = cluster.folder + "/backup";
   const auto remove = [](const Client& by, const char* key) {
-    return by.remove_volume("db.0.data", {.idempotency_key = key});
+    return by.volume_api().remove("db.0.data", {.idempotency_key = key});
   };
   deploy_database(client);
-  const std::string task = value_of(client.tasks()).at(0).id;
+  const std::string task = value_of(client.task_api().list()).at(0).id;
   const auto program = [&] {
-    std::string results = record_to_json(value_of(client.kill_task(task, with_key("kill"))));
-    value_of(client.wait(value_of(client.remove_service("db", with_key("stop")))));
+    std::string results = record_to_json(value_of(client.task_api().kill(task, with_key("kill"))));
+    value_of(
+        client.service_api().wait(value_of(client.service_api().remove("db", with_key("stop")))));
     for (const VolumeResult& result :
-         {value_of(client.back_up_volumes("db.0.data", file, {.idempotency_key = "back up"})),
-          value_of(client.snapshot_volumes("db.0.data", {.idempotency_key = "snapshot"})),
-          value_of(client.copy_volume("db.0.data", "copy", {.idempotency_key = "copy"})),
-          value_of(client.restore_volumes("db.0.data", file,
-                                          {.force = true, .idempotency_key = "restore"}))})
+         {value_of(client.volume_api().back_up("db.0.data", file, {.idempotency_key = "back up"})),
+          value_of(client.volume_api().snapshot("db.0.data", {.idempotency_key = "snapshot"})),
+          value_of(client.volume_api().copy("db.0.data", "copy", {.idempotency_key = "copy"})),
+          value_of(client.volume_api().restore("db.0.data", file,
+                                               {.force = true, .idempotency_key = "restore"}))})
       results += record_to_json(result.volumes) + record_to_json(result.files);
-    return results +
-           record_to_json(value_of(client.share_volume("copy", {.idempotency_key = "share"})));
+    return results + record_to_json(
+                         value_of(client.volume_api().share("copy", {.idempotency_key = "share"})));
   };
   const std::string first = program();
   const VolumeRestoreOptions again{.force = true, .idempotency_key = "interrupted restore"};
-  error_of(interrupted_at<wire::StartVolumeOperation>(cluster).restore_volumes("db.0.data", file,
-                                                                               again));
+  error_of(interrupted_at<wire::StartVolumeOperation>(cluster).volume_api().restore("db.0.data",
+                                                                                    file, again));
   error_of(remove(interrupted_at<wire::RemoveVolume>(cluster), "interrupted"));
   error_of(remove(interrupted_at<wire::RemoveVolume>(cluster), "continued"));
   value_of(remove(client, "continued"));
   deploy_database(client);
-  value_of(client.exec("db.0", {"sh", "-c", "echo later >data/f"}));
-  value_of(client.wait(value_of(client.remove_service("db"))));
+  value_of(client.exec_api().run("db.0", {"sh", "-c", "echo later >data/f"}));
+  value_of(client.service_api().wait(value_of(client.service_api().remove("db"))));
   const std::size_t volumes = volumes_and_secrets(client);
 
   CHECK(program() == first);
   CHECK(value_of(remove(client, "continued")).size() == 1);
   CHECK(value_of(remove(client, "interrupted")).size() == 1);
-  CHECK(error_of(client.restore_volumes("db.0.data", file, again)).code == Errc::conflict);
+  CHECK(error_of(client.volume_api().restore("db.0.data", file, again)).code == Errc::conflict);
   CHECK(error_of(remove(client, "stop")).code == Errc::invalid_argument);
 
   CHECK(volumes_and_secrets(client) == volumes);
   deploy_database(client);
-  CHECK(value_of(client.exec("db.0", {"cat", "data/f"})).output.view() == "later\n");
+  CHECK(value_of(client.exec_api().run("db.0", {"cat", "data/f"})).output.view() == "later\n");
 }
 
 TEST_CASE("a repeated drain concerns only the agents of its first attempt", "[client][keys]") {
   EmbeddedCluster cluster(1, 2);
   const Client client = cluster.connect();
   const DrainAgentsOptions drain{.idempotency_key = "leave"};
-  value_of(client.label_agent("host-0", {.labels = {{"cloud", "a"}}}));
-  error_of(interrupted_at<wire::ChangeAgentRequest>(cluster).drain_agents("cloud=a", drain));
-  value_of(client.label_agent("host-1", {.labels = {{"cloud", "a"}}}));
+  value_of(client.agent_api().label("host-0", {.labels = {{"cloud", "a"}}}));
+  error_of(interrupted_at<wire::ChangeAgentRequest>(cluster).agent_api().drain_matching("cloud=a",
+                                                                                        drain));
+  value_of(client.agent_api().label("host-1", {.labels = {{"cloud", "a"}}}));
 
-  const auto first = value_of(client.drain_agents("cloud=a", drain));
+  const auto first = value_of(client.agent_api().drain_matching("cloud=a", drain));
   CHECK(first.size() == 1);
-  CHECK(value_of(client.agent("host-0")).mode != AgentMode::active);
-  CHECK(value_of(client.agent("host-1")).mode == AgentMode::active);
+  CHECK(value_of(client.agent_api().get("host-0")).mode != AgentMode::active);
+  CHECK(value_of(client.agent_api().get("host-1")).mode == AgentMode::active);
 
-  value_of(client.activate_agents("cloud=a"));
-  CHECK(record_to_json(value_of(client.drain_agents("cloud=a", drain))) == record_to_json(first));
-  CHECK(value_of(client.agent("host-0")).mode == AgentMode::active);
+  value_of(client.agent_api().activate_matching("cloud=a"));
+  CHECK(record_to_json(value_of(client.agent_api().drain_matching("cloud=a", drain))) ==
+        record_to_json(first));
+  CHECK(value_of(client.agent_api().get("host-0")).mode == AgentMode::active);
 }
 
 TEST_CASE("a key works whose receipt has only the response", "[client][keys]") {
   EmbeddedCluster cluster(1, 0);
   const Client older = intercepted_client(cluster, send_without_receipts);
-  const JobHandle job = value_of(older.submit(sleeper("sums")));
+  const JobHandle job = value_of(older.job_api().submit(sleeper("sums")));
 
   for (const Client& client : {older, cluster.connect()}) {
-    CHECK(value_of(client.set_secret("password", Bytes("abc"), with_key("secret"))).size == 3);
-    CHECK(value_of(client.stop_job("sums", with_key("stop"))).id == job.id);
+    CHECK(value_of(client.secret_api().set("password", Bytes("abc"), with_key("secret"))).size ==
+          3);
+    CHECK(value_of(client.job_api().stop("sums", with_key("stop"))).id == job.id);
   }
 }
 

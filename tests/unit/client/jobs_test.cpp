@@ -16,25 +16,26 @@ TEST_CASE("each submission is a new job, unless it has an id or a key", "[client
   const Client client = cluster.connect();
   JobSpec spec = shell_batch("report", "true");
 
-  const JobHandle first = value_of(client.submit(spec));
-  CHECK(value_of(client.submit(spec)) != first);
+  const JobHandle first = value_of(client.job_api().submit(spec));
+  CHECK(value_of(client.job_api().submit(spec)) != first);
   const ChangeOptions once{.idempotency_key = "monday"};
-  const JobHandle keyed = value_of(client.submit(spec, once));
-  CHECK(value_of(cluster.connect().submit(spec, once)) == keyed);
+  const JobHandle keyed = value_of(client.job_api().submit(spec, once));
+  CHECK(value_of(cluster.connect().job_api().submit(spec, once)) == keyed);
   spec.id = JobId("mine");
-  CHECK(value_of(client.submit(spec)).id == "mine");
-  CHECK(value_of(client.submit(spec)).id == "mine");
+  CHECK(value_of(client.job_api().submit(spec)).id == "mine");
+  CHECK(value_of(client.job_api().submit(spec)).id == "mine");
   spec.stages[0].instances = 2;
-  CHECK(error_of(client.submit(spec)).code == Errc::already_exists);
-  CHECK(value_of(client.jobs()).size() == 4);
+  CHECK(error_of(client.job_api().submit(spec)).code == Errc::already_exists);
+  CHECK(value_of(client.job_api().list()).size() == 4);
 
-  CHECK_THAT(error_of(client.stop_job("report")).context, Catch::Contains("several jobs"));
-  CHECK(error_of(client.with({.timeout = std::chrono::milliseconds(50)}).wait(first)).code ==
-        Errc::timed_out);
-  CHECK(error_of(client.stop_job(first.id, {.expected_revision = 1})).code == Errc::conflict);
-  CHECK(value_of(client.wait(value_of(client.stop_job(first.id)))).state == JobState::stopped);
+  CHECK_THAT(error_of(client.job_api().stop("report")).context, Catch::Contains("several jobs"));
+  CHECK(error_of(client.with({.timeout = std::chrono::milliseconds(50)}).job_api().wait(first))
+            .code == Errc::timed_out);
+  CHECK(error_of(client.job_api().stop(first.id, {.expected_revision = 1})).code == Errc::conflict);
+  CHECK(value_of(client.job_api().wait(value_of(client.job_api().stop(first.id)))).state ==
+        JobState::stopped);
   for (const char* name : {"", "a/b.1", "reprot", "report-00000000"})
-    CHECK(error_of(client.job(name)).code == Errc::not_found);
+    CHECK(error_of(client.job_api().get(name)).code == Errc::not_found);
 }
 
 TEST_CASE("results fail unless all tasks have succeeded", "[client][jobs]") {
@@ -43,11 +44,11 @@ TEST_CASE("results fail unless all tasks have succeeded", "[client][jobs]") {
   const JobSpec spec{.name = "half",
                      .stages = {{.name = "a", .command = {.shell = "printf 1 > $CLUSTER_RESULT"}},
                                 {.name = "b", .after = {"a"}, .command = {.shell = "false"}}}};
-  value_of(client.wait(value_of(client.submit(spec))));
+  value_of(client.job_api().wait(value_of(client.job_api().submit(spec))));
 
-  CHECK(error_of(client.results("half")).code == Errc::not_found);
-  CHECK(value_of(client.results("half", {.stage = "a"})).problem.empty());
-  const JobResults part = value_of(client.results("half", {.allow_missing = true}));
+  CHECK(error_of(client.job_api().results("half")).code == Errc::not_found);
+  CHECK(value_of(client.job_api().results("half", {.stage = "a"})).problem.empty());
+  const JobResults part = value_of(client.job_api().results("half", {.allow_missing = true}));
   CHECK(part.results.size() == 1);
   CHECK_THAT(part.problem, Catch::Contains("in stage b, 0 of 1 task"));
 }
@@ -61,21 +62,22 @@ TEST_CASE("a batch gets its uploads, and yields results, outputs and failures", 
          "shell = 'cp in out; cat in > $CLUSTER_RESULT'";
   const JobSpec spec = value_of(JobSpec::read(cluster.folder + "/copy.toml"));
 
-  CHECK(value_of(client.wait(value_of(client.submit(spec)))).exit_code == 0);
-  CHECK(value_of(client.results("copy")).results.at(0).result.view() == "42");
+  CHECK(value_of(client.job_api().wait(value_of(client.job_api().submit(spec)))).exit_code == 0);
+  CHECK(value_of(client.job_api().results("copy")).results.at(0).result.view() == "42");
   std::ofstream(cluster.folder + "/in") << "changed";
-  const JobHandle second = value_of(client.submit(spec));
-  value_of(client.wait(second));
-  const auto stages = value_of(client.download_outputs(second.id, cluster.folder + "/got"));
+  const JobHandle second = value_of(client.job_api().submit(spec));
+  value_of(client.job_api().wait(second));
+  const auto stages =
+      value_of(client.job_api().download_outputs(second.id, cluster.folder + "/got"));
   CHECK(std::filesystem::file_size(stages.at(0).directory + "/out") == 7);
-  CHECK(error_of(client.download_outputs(second.id, cluster.folder + "/got")).code ==
+  CHECK(error_of(client.job_api().download_outputs(second.id, cluster.folder + "/got")).code ==
         Errc::already_exists);
 
-  const JobInfo failed = value_of(client.wait(
-      value_of(client.submit(shell_batch("flaky", "test $CLUSTER_ATTEMPT = 2 || exit 7")))));
+  const JobInfo failed = value_of(client.job_api().wait(value_of(
+      client.job_api().submit(shell_batch("flaky", "test $CLUSTER_ATTEMPT = 2 || exit 7")))));
   CHECK(failed.exit_code == 7);
   CHECK(failed.failed_tasks.size() == 1);
-  auto steps = client.watch_job(value_of(client.retry_job("flaky")).id);
+  auto steps = client.job_api().watch(value_of(client.job_api().retry("flaky")).id);
   JobState last = JobState::active;
   while (const auto step = value_of(steps.next())) last = step->state;
   CHECK(last == JobState::succeeded);
@@ -85,23 +87,25 @@ TEST_CASE("a schedule returns its spec, its revision and its runs", "[client][sc
   EmbeddedCluster cluster(1, 0);
   const Client client = cluster.connect();
   JobSpec spec = shell_batch("yearly", "true");
-  CHECK(error_of(client.set_schedule(spec)).code == Errc::invalid_argument);
+  CHECK(error_of(client.schedule_api().set(spec)).code == Errc::invalid_argument);
   spec.schedule.times = "0 3 29 2 *";
-  CHECK_THAT(error_of(client.submit(spec)).context, Catch::Contains("set_schedule"));
+  CHECK_THAT(error_of(client.job_api().submit(spec)).context, Catch::Contains("set_schedule"));
 
-  const ScheduleInfo made = value_of(client.set_schedule(spec, {.expected_revision = 0}));
+  const ScheduleInfo made = value_of(client.schedule_api().set(spec, {.expected_revision = 0}));
   CHECK(made.spec == value_of(spec.normalized()));
-  CHECK(value_of(client.pause_schedule("yearly", {.expected_revision = made.revision})).is_paused);
-  CHECK(error_of(client.resume_schedule("yearly", {.expected_revision = made.revision})).code ==
-        Errc::conflict);
+  CHECK(value_of(client.schedule_api().pause("yearly", {.expected_revision = made.revision}))
+            .is_paused);
+  CHECK(
+      error_of(client.schedule_api().resume("yearly", {.expected_revision = made.revision})).code ==
+      Errc::conflict);
 
   const ChangeOptions once{.idempotency_key = "run"};
-  const JobHandle run = value_of(client.run_schedule("yearly", once));
-  CHECK(value_of(client.job_spec(run.id)) == made.spec);
-  value_of(client.wait(value_of(client.stop_job(run.id))));
-  CHECK(value_of(client.run_schedule("yearly", once)) == run);
-  value_of(client.remove_schedule("yearly"));
-  CHECK(value_of(client.schedules()).empty());
+  const JobHandle run = value_of(client.schedule_api().run("yearly", once));
+  CHECK(value_of(client.job_api().spec(run.id)) == made.spec);
+  value_of(client.job_api().wait(value_of(client.job_api().stop(run.id))));
+  CHECK(value_of(client.schedule_api().run("yearly", once)) == run);
+  value_of(client.schedule_api().remove("yearly"));
+  CHECK(value_of(client.schedule_api().list()).empty());
 }
 
 }  // namespace

@@ -25,24 +25,24 @@ Op<wire::AdminBody> refuse_feature_queries(admin::Envelope request, calls::Backe
 
 TEST_CASE("the calls of a feature that the leader lacks fail with its error", "[client]") {
   EmbeddedCluster cluster(1, 0);
-  value_of(cluster.connect().create_project("shop"));
+  value_of(cluster.connect().project_api().create("shop"));
   const Client client = intercepted_client(cluster, refuse_feature_queries);
 
-  CHECK(calls::is_feature_missing(error_of(client.services())));
-  CHECK(error_of(client.service("web")) == lean_leader_error());
-  CHECK(error_of(client.schedules()) == lean_leader_error());
-  CHECK(error_of(client.projects()) == lean_leader_error());
+  CHECK(calls::is_feature_missing(error_of(client.service_api().list())));
+  CHECK(error_of(client.service_api().get("web")) == lean_leader_error());
+  CHECK(error_of(client.schedule_api().list()) == lean_leader_error());
+  CHECK(error_of(client.project_api().list()) == lean_leader_error());
 }
 
 TEST_CASE("calls that only consult a feature work with a leader that lacks it", "[client]") {
   EmbeddedCluster cluster;
-  value_of(cluster.connect().create_project("shop"));
+  value_of(cluster.connect().project_api().create("shop"));
   const Client client = intercepted_client(cluster, refuse_feature_queries);
 
-  CHECK(value_of(client.resolve_name("web")) == "web");
-  CHECK(error_of(client.task("web")).code == Errc::not_found);
-  CHECK(error_of(client.job_spec("web")).code == Errc::not_found);
-  for (const Finding& finding : value_of(client.diagnose()))
+  CHECK(value_of(client.job_api().resolve_name("web")) == "web");
+  CHECK(error_of(client.task_api().get("web")).code == Errc::not_found);
+  CHECK(error_of(client.job_api().spec("web")).code == Errc::not_found);
+  for (const Finding& finding : value_of(client.monitoring_api().diagnose()))
     CHECK(finding.what.find("lacks the feature") == finding.what.npos);
 }
 

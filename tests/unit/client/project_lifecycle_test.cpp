@@ -27,7 +27,7 @@ struct LayeredApplication {
   }
 
   Result<void> deploy(const Client& by, const ApplicationOptions& options = {}) const {
-    for (auto events = by.deploy_application(spec, options);;) {
+    for (auto events = by.application_api().deploy(spec, options);;) {
       const auto event = events.next().get();
       if (!event) return event.error();
       if (!*event) return {};
@@ -64,49 +64,51 @@ TEST_CASE("services in a cycle of notes do not wait for each other", "[client][p
 TEST_CASE_METHOD(LayeredApplication, "a shutdown restores only what it has stopped", "[client]") {
   value_of(deploy(client));
 
-  CHECK(value_of(client.stop_project("shop", {.services = {"web"}})).changed == Names{"web"});
-  CHECK(value_of(client.stop_project("shop", {.shutdown = true})).changed == Names{"api"});
-  CHECK(value_of(client.start_project("shop", {.shutdown = true})).changed == Names{"api"});
-  CHECK(value_of(client.stop_project("shop")).changed == Names{"api", "db"});
-  CHECK(value_of(client.scaling("db")).decisions.back().cause == ScalingCause::project_stop);
-  CHECK(value_of(client.start_project("shop", {.services = {"api"}})).changed ==
+  CHECK(value_of(client.project_api().stop("shop", {.services = {"web"}})).changed == Names{"web"});
+  CHECK(value_of(client.project_api().stop("shop", {.shutdown = true})).changed == Names{"api"});
+  CHECK(value_of(client.project_api().start("shop", {.shutdown = true})).changed == Names{"api"});
+  CHECK(value_of(client.project_api().stop("shop")).changed == Names{"api", "db"});
+  CHECK(value_of(client.service_api().scaling("db")).decisions.back().cause ==
+        ScalingCause::project_stop);
+  CHECK(value_of(client.project_api().start("shop", {.services = {"api"}})).changed ==
         Names{"db", "api"});
-  CHECK(error_of(client.stop_project("shop", {.services = {"ghost"}})).code == Errc::not_found);
+  CHECK(error_of(client.project_api().stop("shop", {.services = {"ghost"}})).code ==
+        Errc::not_found);
 }
 
 TEST_CASE_METHOD(LayeredApplication, "a stop and a start warn of an unknown order", "[client]") {
   value_of(deploy(client));
   // Release 1.0 writes no such notes.
   for (const std::string name : {"db", "api", "web"})
-    value_of(client.change_project("shop", {.notes = {{"application.after." + name, ""}}}));
+    value_of(client.project_api().change("shop", {.notes = {{"application.after." + name, ""}}}));
 
-  const Names warnings = value_of(client.stop_project("shop")).warnings;
+  const Names warnings = value_of(client.project_api().stop("shop")).warnings;
 
   REQUIRE(warnings.size() == 1);
   CHECK(warnings.front().starts_with("any `depends_on` of api, db, web is ignored"));
-  CHECK(value_of(client.start_project("shop")).warnings == warnings);
+  CHECK(value_of(client.project_api().start("shop")).warnings == warnings);
   value_of(deploy(client));
-  CHECK(value_of(client.stop_project("shop")).warnings.empty());
+  CHECK(value_of(client.project_api().stop("shop")).warnings.empty());
 }
 
 TEST_CASE_METHOD(LayeredApplication, "a stop fails if a service keeps running", "[client]") {
   spec.jobs.back().spec.service_settings.every_agent = true;
   value_of(deploy(client));
 
-  CHECK_THAT(error_of(client.stop_project("shop")).context,
+  CHECK_THAT(error_of(client.project_api().stop("shop")).context,
              Catch::Contains("web: it has every_agent"));
 
-  CHECK(value_of(client.with_project("shop").service("db")).instances == 0);
+  CHECK(value_of(client.with_project("shop").service_api().get("db")).instances == 0);
 }
 
 TEST_CASE_METHOD(LayeredApplication, "a start leaves a service that was scaled to 0", "[client]") {
   value_of(deploy(client));
-  value_of(client.stop_project("shop", {.services = {"web", "api"}}));
+  value_of(client.project_api().stop("shop", {.services = {"web", "api"}}));
   value_of(deploy(client, {.only = {"api"}}));
-  value_of(client.scale("web", 2));
-  for (const char* name : {"web", "api"}) value_of(client.scale(name, 0));
+  value_of(client.service_api().scale("web", 2));
+  for (const char* name : {"web", "api"}) value_of(client.service_api().scale(name, 0));
 
-  CHECK(value_of(client.start_project("shop")).changed.empty());
+  CHECK(value_of(client.project_api().start("shop")).changed.empty());
 }
 
 TEST_CASE_METHOD(LayeredApplication, "under random faults a start undoes a stop", "[client]") {
@@ -114,23 +116,23 @@ TEST_CASE_METHOD(LayeredApplication, "under random faults a start undoes a stop"
   CAPTURE(seed);
   std::mt19937 random(seed);
   value_of(deploy(client));
-  value_of(client.scale("web", 2));
+  value_of(client.service_api().scale("web", 2));
   for (const std::string name : {"active", "paused"}) {
-    value_of(client.set_schedule(
+    value_of(client.schedule_api().set(
         value_of(JobSpec::parse("name = '" + name + "'\nshell = 'true'\nschedule = '@yearly'"))));
   }
-  value_of(client.pause_schedule("paused"));
+  value_of(client.schedule_api().pause("paused"));
 
-  repeat_with_losses(random, [](const Client& by) { return by.stop_project("shop").get(); });
-  CHECK(value_of(client.tasks({.open_only = true})).empty());
-  CHECK(value_of(client.schedule("active")).is_paused);
-  repeat_with_losses(random, [](const Client& by) { return by.start_project("shop").get(); });
+  repeat_with_losses(random, [](const Client& by) { return by.project_api().stop("shop").get(); });
+  CHECK(value_of(client.task_api().list({.open_only = true})).empty());
+  CHECK(value_of(client.schedule_api().get("active")).is_paused);
+  repeat_with_losses(random, [](const Client& by) { return by.project_api().start("shop").get(); });
 
   CHECK(losses > 0);
-  CHECK(value_of(client.service("db")).ready == 1);
-  CHECK(value_of(client.service("web")).instances == 2);
-  CHECK_FALSE(value_of(client.schedule("active")).is_paused);
-  CHECK(value_of(client.schedule("paused")).is_paused);
+  CHECK(value_of(client.service_api().get("db")).ready == 1);
+  CHECK(value_of(client.service_api().get("web")).instances == 2);
+  CHECK_FALSE(value_of(client.schedule_api().get("active")).is_paused);
+  CHECK(value_of(client.schedule_api().get("paused")).is_paused);
 }
 
 TEST_CASE_METHOD(LayeredApplication, "under random faults a renewal deletes only anonymous volumes",
@@ -147,7 +149,7 @@ TEST_CASE_METHOD(LayeredApplication, "under random faults a renewal deletes only
   }
   value_of(deploy(client));
   const auto shell = [&](const char* service, const char* line) {
-    return std::string(value_of(client.exec(service, {"sh", "-c", line})).output.view());
+    return std::string(value_of(client.exec_api().run(service, {"sh", "-c", line})).output.view());
   };
   for (const char* service : {"db", "api"}) shell(service, "touch a/f b/f");
 
@@ -183,7 +185,7 @@ TEST_CASE_METHOD(LayeredApplication, "a batch gets a digest only if all agents a
   });
 
   std::string used;
-  auto events = by.deploy_application(spec, {.force = true, .one_time = "db"});
+  auto events = by.application_api().deploy(spec, {.force = true, .one_time = "db"});
   while (const auto event = value_of(events.next())) {
     if (event->batch) used = event->batch->stages[0].settings.image;
   }

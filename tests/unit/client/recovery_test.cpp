@@ -10,23 +10,24 @@ TEST_CASE("a quorum is recovered only if it is lost, from a stopped member", "[c
   const Client client = cluster.connect();
   const std::size_t survivor = cluster.leader();
   const std::string directory = cluster.folder + "/" + std::to_string(survivor);
-  value_of(client.set_weight("kept", 2));
+  value_of(client.role_api().set_weight("kept", 2));
   value_of(cluster.nodes[survivor].wait_until_serving());
   cluster.nodes[(survivor + 1) % 3].close();
-  CHECK_THAT(error_of(client.recover_quorum(directory, {.force = true})).context,
+  CHECK_THAT(error_of(client.master_api().recover_quorum(directory, {.force = true})).context,
              Catch::Contains("is not lost"));
-  value_of(client.set_weight("kept", 3));
+  value_of(client.role_api().set_weight("kept", 3));
   cluster.nodes[(survivor + 2) % 3].close();
-  CHECK(value_of(client.recover_quorum(directory, {.dry_run = true})).removed.size() == 2);
-  CHECK(error_of(client.recover_quorum(directory)).code == Errc::address_in_use);
+  CHECK(value_of(client.master_api().recover_quorum(directory, {.dry_run = true})).removed.size() ==
+        2);
+  CHECK(error_of(client.master_api().recover_quorum(directory)).code == Errc::address_in_use);
   cluster.nodes[survivor].close();
 
-  CHECK(value_of(client.recover_quorum(directory)).is_needed);
+  CHECK(value_of(client.master_api().recover_quorum(directory)).is_needed);
 
-  CHECK_FALSE(value_of(client.recover_quorum(directory)).is_needed);
+  CHECK_FALSE(value_of(client.master_api().recover_quorum(directory)).is_needed);
   cluster.nodes[survivor] = value_of(Node::open(cluster.runtime, {.directory = directory}));
-  value_of(client.role("kept"));
-  value_of(client.set_weight("new", 2));
+  value_of(client.role_api().get("kept"));
+  value_of(client.role_api().set_weight("new", 2));
 }
 
 TEST_CASE("a silent agent blocks the removal of only those projects that had volumes on it",
@@ -34,20 +35,20 @@ TEST_CASE("a silent agent blocks the removal of only those projects that had vol
   EmbeddedCluster cluster;
   const Client client = cluster.connect();
   for (const std::string name : {"shop", "blog"}) {
-    value_of(client.create_project(name));
-    value_of(client.set_secret(name + "~key", Bytes("x")));
+    value_of(client.project_api().create(name));
+    value_of(client.secret_api().set(name + "~key", Bytes("x")));
     const std::string volumes = name == "shop" ? "volumes = ['data:data']" : "";
     const JobSpec job = value_of(JobSpec::parse("name = 'job'\nshell = 'true'\n" + volumes));
-    value_of(client.wait(value_of(client.with_project(name).submit(job))));
+    value_of(client.job_api().wait(value_of(client.with_project(name).job_api().submit(job))));
   }
   cluster.nodes[1].close();
 
-  value_of(client.remove_project("blog", {.volumes = true}));
-  CHECK(error_of(client.remove_project("shop", {.volumes = true})).code == Errc::unreachable);
+  value_of(client.project_api().remove("blog", {.volumes = true}));
+  CHECK(error_of(client.project_api().remove("shop", {.volumes = true})).code == Errc::unreachable);
 
-  CHECK(error_of(client.secret("blog~key")).code == Errc::not_found);
-  value_of(client.secret("shop~key"));
-  CHECK(value_of(client.project("blog")).state == ProjectState::removed);
+  CHECK(error_of(client.secret_api().get("blog~key")).code == Errc::not_found);
+  value_of(client.secret_api().get("shop~key"));
+  CHECK(value_of(client.project_api().get("blog")).state == ProjectState::removed);
 }
 
 TEST_CASE("a master and an agent share a machine by their certificate, or alone at an address",

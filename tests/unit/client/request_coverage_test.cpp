@@ -30,18 +30,19 @@ const RequestNames sent_only_by_daemons = {
 };
 
 void call_for_tasks(const Client& client, const std::string& task) {
-  value_of(client.task(task));
-  value_of(client.usage());
-  value_of(client.usage_history());
-  value_of(client.search_logs().next());
-  value_of(client.logs(task).next());
-  value_of(client.files(task, "."));
-  value_of(client.read_file(task, "stdout").next());
-  const ExecSession session = value_of(client.start_exec(task, {"sh", "-c", "echo up; sleep 600"}));
-  value_of(client.write_exec(session, Bytes("x")));
-  value_of(client.exec_output(session).next());
-  value_of(client.signal_exec(session, 9));
-  value_of(client.close_exec(session));
+  value_of(client.task_api().get(task));
+  value_of(client.monitoring_api().usage());
+  value_of(client.monitoring_api().usage_history());
+  value_of(client.task_api().search_logs().next());
+  value_of(client.task_api().logs(task).next());
+  value_of(client.task_api().files(task, "."));
+  value_of(client.task_api().read_file(task, "stdout").next());
+  const ExecSession session =
+      value_of(client.exec_api().start(task, {"sh", "-c", "echo up; sleep 600"}));
+  value_of(client.exec_api().write(session, Bytes("x")));
+  value_of(client.exec_api().output(session).next());
+  value_of(client.exec_api().signal(session, 9));
+  value_of(client.exec_api().close(session));
 }
 
 void call_for_services(const Client& client, const std::string& folder) {
@@ -52,131 +53,137 @@ void call_for_services(const Client& client, const std::string& folder) {
       deployment = { healthy_for = "100ms" }
       volumes = [{ kind = "persistent", source = "data", target = "data" }]
       command = ["sh", "-c", "echo up; exec sleep 600"])"));
-  value_of(client.plan(web));
-  value_of(client.wait(value_of(client.deploy(web))));
-  value_of(client.instances());
-  value_of(client.why("web"));
-  value_of(client.scale("web", 1));
-  const std::string task = value_of(client.tasks()).at(0).id;
+  value_of(client.job_api().plan(web));
+  value_of(client.service_api().wait(value_of(client.service_api().deploy(web))));
+  value_of(client.service_api().list_instances());
+  value_of(client.job_api().why("web"));
+  value_of(client.service_api().scale("web", 1));
+  const std::string task = value_of(client.task_api().list()).at(0).id;
   call_for_tasks(client, task);
-  value_of(client.task("web"));
-  value_of(client.status());
-  const std::string volume = value_of(client.volumes()).volumes.at(0).name;
-  value_of(client.back_up_volumes("web", folder + "/dump", {.command = {"echo", "data"}}));
-  value_of(client.volume_backups());
-  value_of(client.volume_restores());
-  CHECK(error_of(client.recover_volumes("saved")).code == Errc::not_found);
-  CHECK(error_of(client.remove_recovery_points("saved")).code == Errc::not_found);
-  value_of(client.copy_volume(volume, "copy"));
-  value_of(client.assign_volume("copy", "eng"));
-  value_of(client.remove_volume("copy"));
-  value_of(client.kill_task(task, {.idempotency_key = "kill"}));
+  value_of(client.task_api().get("web"));
+  value_of(client.monitoring_api().status());
+  const std::string volume = value_of(client.volume_api().list()).volumes.at(0).name;
+  value_of(client.volume_api().back_up("web", folder + "/dump", {.command = {"echo", "data"}}));
+  value_of(client.volume_api().list_backups());
+  value_of(client.volume_api().list_restores());
+  CHECK(error_of(client.volume_api().recover("saved")).code == Errc::not_found);
+  CHECK(error_of(client.volume_api().remove_recovery_points("saved")).code == Errc::not_found);
+  value_of(client.volume_api().copy(volume, "copy"));
+  value_of(client.volume_api().assign("copy", "eng"));
+  value_of(client.volume_api().remove("copy"));
+  value_of(client.task_api().kill(task, {.idempotency_key = "kill"}));
 }
 
 void call_for_jobs(const Client& client, const std::string& folder) {
   std::ofstream(folder + "/input") << "text";
   std::ofstream(folder + "/job.toml")
       << "name = 'sums'\ncommand = ['sleep', '600']\nuploads = ['input']\n";
-  const JobHandle job = value_of(client.submit(value_of(JobSpec::read(folder + "/job.toml"))));
-  value_of(client.stop_job("sums"));
-  value_of(client.abort_job("sums"));
-  value_of(client.wait(job));
-  value_of(client.retry_job("sums"));
-  value_of(client.throttle_job("sums", 1));
-  CHECK(error_of(client.rerun_job("sums", {.indexes = {0}})).code == Errc::invalid_argument);
-  CHECK(error_of(client.change_job_network(job.id, {})).code == Errc::invalid_argument);
-  value_of(client.jobs());
-  value_of(client.search_jobs());
-  value_of(client.schedules());
-  CHECK(error_of(client.remove_schedule("nightly")).code == Errc::not_found);
+  const JobHandle job =
+      value_of(client.job_api().submit(value_of(JobSpec::read(folder + "/job.toml"))));
+  value_of(client.job_api().stop("sums"));
+  value_of(client.job_api().abort("sums"));
+  value_of(client.job_api().wait(job));
+  value_of(client.job_api().retry("sums"));
+  value_of(client.job_api().throttle("sums", 1));
+  CHECK(error_of(client.job_api().rerun("sums", {.indexes = {0}})).code == Errc::invalid_argument);
+  CHECK(error_of(client.job_api().change_network(job.id, {})).code == Errc::invalid_argument);
+  value_of(client.job_api().list());
+  value_of(client.job_api().search());
+  value_of(client.schedule_api().list());
+  CHECK(error_of(client.schedule_api().remove("nightly")).code == Errc::not_found);
 }
 
 void call_for_resources(const Client& client) {
-  value_of(client.frameworks());
-  CHECK(error_of(client.remove_framework("spark")).code == Errc::not_found);
-  value_of(client.set_weight("eng", 2));
-  value_of(client.remove_quota("eng"));
-  value_of(client.reservations());
-  CHECK(error_of(client.remove_reservation("eng")).code == Errc::not_found);
-  CHECK(error_of(client.unreserve_resources("host-0",
-                                            {.holders = {{.role = "eng"}},
-                                             .resources = value_of(Resources::parse("cpus:1"))}))
+  value_of(client.framework_api().list());
+  CHECK(error_of(client.framework_api().remove("spark")).code == Errc::not_found);
+  value_of(client.role_api().set_weight("eng", 2));
+  value_of(client.role_api().remove_quota("eng"));
+  value_of(client.role_api().list_reservations());
+  CHECK(error_of(client.role_api().remove_reservation("eng")).code == Errc::not_found);
+  CHECK(error_of(client.role_api().unreserve_resources(
+                     "host-0", {.holders = {{.role = "eng"}},
+                                .resources = value_of(Resources::parse("cpus:1"))}))
             .code == Errc::invalid_argument);
-  value_of(client.deactivate_agent("host-0"));
-  value_of(client.drain_status("host-0"));
-  value_of(client.stop_agent("host-0", {.kill_tasks = true}));
+  value_of(client.agent_api().deactivate("host-0"));
+  value_of(client.agent_api().drain_status("host-0"));
+  value_of(client.agent_api().stop("host-0", {.kill_tasks = true}));
 }
 
 void call_for_access(const Client& client) {
-  value_of(client.set_secret("password", Bytes("x")));
-  value_of(client.reseal_secrets());
-  value_of(client.remove_secret("password"));
-  CHECK(error_of(client.grant("alice", {"admin"})).code == Errc::unsupported);
-  CHECK(error_of(client.revoke("alice", {})).code == Errc::not_found);
-  CHECK(error_of(client.create_token({.principal = "alice"})).code == Errc::unsupported);
-  CHECK(error_of(client.remove_token("1f0c9a3b")).code == Errc::not_found);
-  value_of(client.who_am_i());
-  value_of(client.host_privileges());
-  value_of(client.lapsed_workloads());
-  value_of(client.limits());
-  value_of(client.set_shares({.reset = {"jobs"}}));
-  value_of(client.audit());
-  value_of(client.event_history());
-  CHECK(error_of(client.diff_versions("web")).code == Errc::not_found);
+  value_of(client.secret_api().set("password", Bytes("x")));
+  value_of(client.secret_api().reseal());
+  value_of(client.secret_api().remove("password"));
+  CHECK(error_of(client.access_api().grant("alice", {"admin"})).code == Errc::unsupported);
+  CHECK(error_of(client.access_api().revoke("alice", {})).code == Errc::not_found);
+  CHECK(error_of(client.access_api().create_token({.principal = "alice"})).code ==
+        Errc::unsupported);
+  CHECK(error_of(client.access_api().remove_token("1f0c9a3b")).code == Errc::not_found);
+  value_of(client.access_api().who_am_i());
+  value_of(client.access_api().host_privileges());
+  value_of(client.access_api().lapsed_workloads());
+  value_of(client.project_api().limits());
+  value_of(client.project_api().set_shares({.reset = {"jobs"}}));
+  value_of(client.access_api().audit());
+  value_of(client.monitoring_api().event_history());
+  CHECK(error_of(client.service_api().diff_versions("web")).code == Errc::not_found);
 }
 
 void call_for_identities(const Client& client) {
-  CHECK(error_of(client.create_join_token()).code == Errc::not_found);
-  CHECK(error_of(client.remove_join_token("1f0c9a3b")).code == Errc::not_found);
-  CHECK(error_of(client.revoke_identity("laptop")).code == Errc::not_found);
-  CHECK(error_of(client.rotate_authority()).code == Errc::not_found);
-  CHECK(error_of(client.import_authority("certificate", "key")).code == Errc::unsupported);
+  CHECK(error_of(client.authority_api().create_join_token()).code == Errc::not_found);
+  CHECK(error_of(client.authority_api().remove_join_token("1f0c9a3b")).code == Errc::not_found);
+  CHECK(error_of(client.authority_api().revoke_identity("laptop")).code == Errc::not_found);
+  CHECK(error_of(client.authority_api().rotate()).code == Errc::not_found);
+  CHECK(error_of(client.authority_api().import_existing("certificate", "key")).code ==
+        Errc::unsupported);
 }
 
 void call_for_masters(const Client& client, EmbeddedCluster& cluster) {
-  value_of(client.metrics());
-  value_of(client.events().next());
+  value_of(client.monitoring_api().metrics());
+  value_of(client.monitoring_api().events().next());
   value_of(cluster.nodes[0].registry().log().take_snapshot());
-  const NewMember added = value_of(client.add_member({.host = "127.0.0.1", .port = free_port()}));
-  value_of(client.change_members({.remove = {added.id}}));
-  CHECK(error_of(client.transfer_leadership(added.id)).code == Errc::invalid_argument);
-  value_of(client.back_up_masters(cluster.folder + "/backup"));
-  value_of(client.set_backup_schedule(cluster.folder + "/backups"));
-  value_of(client.backup_schedule());
-  value_of(client.create_project("shop"));
-  value_of(client.set_pool({.name = "p", .provider = "none", .types = {{"m", "cpus:1;mem:1"}}}));
-  value_of(client.export_project("shop"));
-  value_of(client.migrations());
-  value_of(client.remove_backup_schedule());
-  value_of(client.disable_api("docker"));
+  const NewMember added =
+      value_of(client.master_api().add_member({.host = "127.0.0.1", .port = free_port()}));
+  value_of(client.master_api().change_members({.remove = {added.id}}));
+  CHECK(error_of(client.master_api().transfer_leadership(added.id)).code == Errc::invalid_argument);
+  value_of(client.backup_api().create(cluster.folder + "/backup"));
+  value_of(client.backup_api().set_schedule(cluster.folder + "/backups"));
+  value_of(client.backup_api().get_schedule());
+  value_of(client.project_api().create("shop"));
+  value_of(
+      client.pool_api().set({.name = "p", .provider = "none", .types = {{"m", "cpus:1;mem:1"}}}));
+  value_of(client.migration_api().export_project("shop"));
+  value_of(client.migration_api().list());
+  value_of(client.backup_api().remove_schedule());
+  value_of(client.master_api().disable_api("docker"));
 }
 
 void call_for_images(const Client& client, const std::string& folder) {
   const image_test::TestImage image = image_test::make_image({image_test::tar_of({})}, "");
   image_test::write_layout(image, folder + "/layout");
-  const BuiltImage stored = value_of(client.store_image("web", folder + "/layout", image.digest));
+  const BuiltImage stored =
+      value_of(client.image_api().store("web", folder + "/layout", image.digest));
   CHECK(stored.agents.size() == 1);
-  value_of(client.release_image(stored.image));
+  value_of(client.image_api().release(stored.image));
 
   // A disk limit refuses new layers, but not those that the agent has.
   QuotaChange quota;
   quota.limit.emplace()["disk"] = Scalar();
-  value_of(client.set_quota("tight", quota));
-  value_of(client.create_project("tight", {.role = "tight"}));
+  value_of(client.role_api().set_quota("tight", quota));
+  value_of(client.project_api().create("tight", {.role = "tight"}));
   const Client member = client.with_project("tight");
   const auto other = image_test::make_image({image_test::tar_of({{"file", "text"}})}, "");
   image_test::write_layout(other, folder + "/other");
-  CHECK_THAT(error_of(member.store_image("web", folder + "/other", other.digest)).context,
+  CHECK_THAT(error_of(member.image_api().store("web", folder + "/other", other.digest)).context,
              Catch::Contains("disk limit"));
-  value_of(member.store_image("web", folder + "/layout", image.digest));
+  value_of(member.image_api().store("web", folder + "/layout", image.digest));
 }
 
 void call_for_migrations(const Client& client, const Client& target) {
-  value_of(client.create_project("blog"));
+  value_of(client.project_api().create("blog"));
   auto events = migrate_project(client, target, "blog");
   while (value_of(events.next())) continue;
-  CHECK(value_of(target.project("blog")).name == "blog");
-  value_of(client.remove_project("blog"));
+  CHECK(value_of(target.project_api().get("blog")).name == "blog");
+  value_of(client.project_api().remove("blog"));
 }
 
 // Any agent can store images and name its host paths, but clients ask only those that can also run
@@ -238,9 +245,9 @@ void call_for_restores(EmbeddedCluster& cluster, const Interceptor& record) {
     lost.record.state = AgentRecord::State::unreachable;
     return Op<wire::AdminBody>::ready(wire::AdminBody(wire::AgentRows{{lost}}));
   });
-  CHECK(error_of(client.recover_volumes("saved", {.dry_run = true})).code == Errc::not_found);
-  CHECK(error_of(client.cancel_volume_restore("saved")).code == Errc::not_found);
-  CHECK(error_of(client.replace_machine("lost")).code == Errc::not_found);
+  CHECK(error_of(client.volume_api().recover("saved", {.dry_run = true})).code == Errc::not_found);
+  CHECK(error_of(client.volume_api().cancel_restore("saved")).code == Errc::not_found);
+  CHECK(error_of(client.agent_api().replace_machine("lost")).code == Errc::not_found);
 }
 
 Op<wire::AdminBody> as_if_in_pool(Op<wire::AdminBody> sent) {
@@ -257,8 +264,8 @@ void call_for_outputs(EmbeddedCluster& cluster, const Interceptor& record) {
         return as_if_in_pool(record(std::move(request), network));
       });
   const JobSpec job = value_of(JobSpec::parse("name = 'made'\nshell = 'touch a'\noutputs = ['a']"));
-  value_of(client.wait(value_of(client.submit(job))));
-  value_of(client.download_outputs("made", cluster.folder + "/made"));
+  value_of(client.job_api().wait(value_of(client.job_api().submit(job))));
+  value_of(client.job_api().download_outputs("made", cluster.folder + "/made"));
 }
 
 TEST_CASE("every operator request is sent by a public call", "[client][coverage]") {
@@ -297,12 +304,13 @@ TEST_CASE("every operator request is sent by a public call", "[client][coverage]
     call_for_outputs(cluster, record);
     call_for_images(client, cluster.folder);
     value_of(found_team(cluster, "crew"));
-    value_of(client.remove_team("crew"));
+    value_of(client.project_api().remove_team("crew"));
     call_for_migrations(client, intercepted_client(target, record_for_target));
     call_for_masters(client, cluster);
     call_for_resources(client);
     call_for_keys(cluster, sent);
     value_of(intercepted_client(cluster, record, unix_endpoint(cluster.folder + "/0/socket"))
+                 .monitoring_api()
                  .node_status());
   }
 

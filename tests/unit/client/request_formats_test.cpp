@@ -43,7 +43,8 @@ TEST_CASE("a client sends nothing to a master that is older than 1.1.0", "[clien
       std::exchange(master.status, {.version = "1.0.0", .format = 11});
   const Client client = master.connect(std::chrono::minutes(1));
 
-  for (const Error& error : {error_of(client.agents()), error_of(client.remove_pool("a"))}) {
+  for (const Error& error :
+       {error_of(client.agent_api().list()), error_of(client.pool_api().remove("a"))}) {
     CHECK(error.code == Errc::unsupported);
     CHECK_THAT(error.context, Catch::Contains("(version 1.0.0) is older than release 1.1.0") &&
                                   Catch::Contains("to 1.1.0 first, or stop all masters"));
@@ -51,7 +52,7 @@ TEST_CASE("a client sends nothing to a master that is older than 1.1.0", "[clien
   CHECK(master.arrived == 0);
 
   master.status = upgraded;
-  CHECK(error_of(client.agents()).context == "it has arrived");
+  CHECK(error_of(client.agent_api().list()).context == "it has arrived");
 }
 
 TEST_CASE("a client repeats a request until a new leader has raised the format",
@@ -61,7 +62,8 @@ TEST_CASE("a client repeats a request until a new leader has raised the format",
   const Client client = master.connect(std::chrono::minutes(1));
 
   const bool is_change = GENERATE(false, true);
-  const Error error = is_change ? error_of(client.remove_secret("a")) : error_of(client.agents());
+  const Error error =
+      is_change ? error_of(client.secret_api().remove("a")) : error_of(client.agent_api().list());
 
   CHECK(error.context == "it has arrived");
   CHECK(master.arrived == 2);
@@ -74,11 +76,11 @@ TEST_CASE("a client holds a request back until the masters know it", "[client][d
   JobSpec spec = value_of(JobSpec::parse("name = 'web'\nkind = 'service'\nshell = 'true'"));
   spec.service_settings.deployment.in_place = true;
 
-  CHECK(error_of(client.plan(spec)).code == Errc::unsupported);
+  CHECK(error_of(client.job_api().plan(spec)).code == Errc::unsupported);
   CHECK(master.arrived == 0);
 
   master.status.format = 13;
-  CHECK(error_of(client.plan(spec)).context == "it has arrived");
+  CHECK(error_of(client.job_api().plan(spec)).context == "it has arrived");
 }
 
 TEST_CASE("one status tells a client the masters' release and format", "[client][descriptors]") {
@@ -88,7 +90,7 @@ TEST_CASE("one status tells a client the masters' release and format", "[client]
   JobSpec spec = value_of(JobSpec::parse("name = 'web'\nkind = 'service'\nshell = 'true'"));
   spec.service_settings.deployment.in_place = true;
 
-  CHECK(error_of(client.plan(spec)).context == "it has arrived");
+  CHECK(error_of(client.job_api().plan(spec)).context == "it has arrived");
 
   CHECK(master.status_requests == 1);
 }

@@ -28,7 +28,7 @@ TEST_CASE("a session beyond its share counts once, however often it asks", "[cli
   const Client client = value_of(
       Client::connect(threads, {.masters = {address}, .timeout = std::chrono::minutes(1)}));
 
-  for (int i = 0; i < 20; ++i) CHECK(error_of(client.agents()).code == Errc::permission);
+  for (int i = 0; i < 20; ++i) CHECK(error_of(client.agent_api().list()).code == Errc::permission);
 
   std::uint64_t refused = 0;
   runtime::run_on_node(host, [&] {

@@ -92,13 +92,15 @@ TEST_CASE("a site's drain and activation resume after each change", "[client][st
   EmbeddedCluster cluster(1, 2);
   const Client client = cluster.connect();
   for (const char* host : {"host-0", "host-1"})
-    value_of(client.label_agent(host, {.labels = {{"cloud", "a"}}}));
-  const auto drain = [](const Client& by) { return without_value(by.drain_agents("cloud=a")); };
+    value_of(client.agent_api().label(host, {.labels = {{"cloud", "a"}}}));
+  const auto drain = [](const Client& by) {
+    return without_value(by.agent_api().drain_matching("cloud=a"));
+  };
   const auto activate = [](const Client& by) {
-    return without_value(by.activate_agents("cloud=a"));
+    return without_value(by.agent_api().activate_matching("cloud=a"));
   };
   const auto check = [&](bool is_drained) {
-    for (const AgentInfo& agent : value_of(client.agents())) {
+    for (const AgentInfo& agent : value_of(client.agent_api().list())) {
       CHECK((is_drained ? agent.mode >= AgentMode::draining : agent.mode == AgentMode::active));
       CHECK(agent.labels.size() == (is_drained ? 2U : 1U));
     }
@@ -117,17 +119,18 @@ TEST_CASE("a project's removal resumes after each change", "[client][steps]") {
   ChangeOptions options;
   const auto fill = [&] {
     options.idempotency_key += "k";
-    value_of(client.create_project("shop"));
-    value_of(client.wait(value_of(client.with_project("shop").deploy(service_with_volume()))));
-    value_of(client.set_secret("shop~password", Bytes("x")));
+    value_of(client.project_api().create("shop"));
+    value_of(client.service_api().wait(
+        value_of(client.with_project("shop").service_api().deploy(service_with_volume()))));
+    value_of(client.secret_api().set("shop~password", Bytes("x")));
   };
   const auto remove = [&](const Client& by) {
-    return by.remove_project("shop", {.volumes = true}, options).get();
+    return by.project_api().remove("shop", {.volumes = true}, options).get();
   };
   const auto check = [&] {
-    CHECK(error_of(client.project("shop")).code == Errc::not_found);
-    CHECK(value_of(client.volumes()).volumes.empty());
-    CHECK(value_of(client.secrets()).empty());
+    CHECK(error_of(client.project_api().get("shop")).code == Errc::not_found);
+    CHECK(value_of(client.volume_api().list()).volumes.empty());
+    CHECK(value_of(client.secret_api().list()).empty());
   };
 
   interrupt_each_change(cluster, code, {fill, remove, check, 5});
@@ -139,20 +142,21 @@ TEST_CASE("a team's removal resumes after each change", "[client][steps][teams]"
   const Client client = cluster.connect();
   const auto fill = [&] {
     const std::string role = value_of(found_team(cluster, "shop")).role;
-    value_of(client.wait(value_of(client.with_project("shop").deploy(service_with_volume()))));
-    value_of(client.set_secret("shop~password", Bytes("x")));
-    value_of(client.submit(value_of(
+    value_of(client.service_api().wait(
+        value_of(client.with_project("shop").service_api().deploy(service_with_volume()))));
+    value_of(client.secret_api().set("shop~password", Bytes("x")));
+    value_of(client.job_api().submit(value_of(
         JobSpec::parse("name = 'outside'\nshell = 'true'\ncpus = 99\nrole = '" + role + "'"))));
   };
   const auto remove = [&](const Client& by) {
-    const auto done = by.remove_team("shop", {.volumes = true}).get();
+    const auto done = by.project_api().remove_team("shop", {.volumes = true}).get();
     return !done && done.error().code == Errc::not_found ? Result<void>() : done;
   };
   const auto check = [&] {
-    CHECK(value_of(client.teams()).empty());
-    CHECK(value_of(client.volumes()).volumes.empty());
-    CHECK(value_of(client.secrets()).empty());
-    CHECK(value_of(client.jobs()).empty());
+    CHECK(value_of(client.project_api().list_teams()).empty());
+    CHECK(value_of(client.volume_api().list()).volumes.empty());
+    CHECK(value_of(client.secret_api().list()).empty());
+    CHECK(value_of(client.job_api().list()).empty());
   };
 
   interrupt_each_change(cluster, code, {fill, remove, check, 8});
@@ -168,7 +172,7 @@ TEST_CASE("an application resumes after each change, and starts no job twice", "
   spec.jobs = {{.spec = service_with_volume()},
                {.spec = value_of(JobSpec::parse("name = 'setup'\nshell = 'true'"))}};
   const auto deploy = [&](const Client& by) -> Result<void> {
-    for (auto events = by.deploy_application(spec, options);;) {
+    for (auto events = by.application_api().deploy(spec, options);;) {
       const auto event = events.next().get();
       if (!event) return event.error();
       if (!*event) return {};
@@ -176,10 +180,10 @@ TEST_CASE("an application resumes after each change, and starts no job twice", "
   };
   const auto check = [&] {
     const Client scoped = client.with_project(spec.project);
-    CHECK(value_of(scoped.job("setup")).state == JobState::succeeded);
-    CHECK(value_of(scoped.jobs()).size() == 2);
-    CHECK(value_of(scoped.secrets()).size() == 1);
-    value_of(scoped.remove_service("db"));
+    CHECK(value_of(scoped.job_api().get("setup")).state == JobState::succeeded);
+    CHECK(value_of(scoped.job_api().list()).size() == 2);
+    CHECK(value_of(scoped.secret_api().list()).size() == 1);
+    value_of(scoped.service_api().remove("db"));
   };
 
   interrupt_each_change(cluster, code, {[&] { spec.project += "a"; }, deploy, check, 6});
@@ -188,20 +192,22 @@ TEST_CASE("an application resumes after each change, and starts no job twice", "
 TEST_CASE("a machine's replacement gives data up only on request, and resumes", "[client][steps]") {
   EmbeddedCluster cluster(1, 2, ClusterUid(7), std::chrono::seconds(2));
   const Client client = cluster.connect();
-  value_of(client.wait(value_of(client.deploy(service_with_volume()))));
-  const std::string host = value_of(client.volumes()).volumes.at(0).hostname;
+  value_of(client.service_api().wait(value_of(client.service_api().deploy(service_with_volume()))));
+  const std::string host = value_of(client.volume_api().list()).volumes.at(0).hostname;
   Node& lost = cluster.nodes[host == "host-0" ? 1 : 2];
   value_of(lost.stop_agent(true));
   lost.close();
-  while (value_of(client.agent(host)).is_connected) {
+  while (value_of(client.agent_api().get(host)).is_connected) {
   }
-  CHECK_THAT(error_of(client.replace_machine(host)).context,
+  CHECK_THAT(error_of(client.agent_api().replace_machine(host)).context,
              Catch::Contains("no backup of db.0.data"));
-  CHECK(value_of(client.agent(host)).state != AgentPresence::gone);
+  CHECK(value_of(client.agent_api().get(host)).state != AgentPresence::gone);
   const auto replace = [&](const Client& by) {
-    return without_value(by.replace_machine(host, {.allow_empty = true}));
+    return without_value(by.agent_api().replace_machine(host, {.allow_empty = true}));
   };
-  const auto check = [&] { CHECK(value_of(client.agent(host)).state == AgentPresence::gone); };
+  const auto check = [&] {
+    CHECK(value_of(client.agent_api().get(host)).state == AgentPresence::gone);
+  };
 
   interrupt_each_change(cluster, Errc::cancelled, {[] {}, replace, check, 1});
 }
@@ -209,9 +215,9 @@ TEST_CASE("a machine's replacement gives data up only on request, and resumes", 
 TEST_CASE("a backup and a restore can be repeated after each request", "[client][steps]") {
   EmbeddedCluster cluster;
   const Client client = cluster.connect();
-  value_of(client.wait(value_of(client.deploy(service_with_volume()))));
-  value_of(client.exec("db.0", {"sh", "-c", "echo saved >data/marker"}));
-  value_of(client.wait(value_of(client.remove_service("db"))));
+  value_of(client.service_api().wait(value_of(client.service_api().deploy(service_with_volume()))));
+  value_of(client.exec_api().run("db.0", {"sh", "-c", "echo saved >data/marker"}));
+  value_of(client.service_api().wait(value_of(client.service_api().remove("db"))));
   std::string file;
   for (const auto& entry :
        std::filesystem::recursive_directory_iterator(cluster.folder + "/1/agent/volumes")) {
@@ -220,10 +226,10 @@ TEST_CASE("a backup and a restore can be repeated after each request", "[client]
   REQUIRE_FALSE(file.empty());
   std::string place = cluster.folder + "/backup";
   const auto back_up = [&](const Client& by) {
-    return without_value(by.back_up_volumes("db.0.data", place, {.force = true}));
+    return without_value(by.volume_api().back_up("db.0.data", place, {.force = true}));
   };
   const auto restore = [&](const Client& by) {
-    return without_value(by.restore_volumes("db.0.data", place, {.force = true}));
+    return without_value(by.volume_api().restore("db.0.data", place, {.force = true}));
   };
   const auto spoil = [&] { std::ofstream(file) << "spoiled"; };
   const auto check_restored = [&] {

@@ -14,32 +14,35 @@ TEST_CASE("a service is deployed, changed, rolled back and removed", "[client][s
   const char* text = web_job_file;
 
   auto client = node.client();
-  auto deployment = client.deploy(cluster::JobSpec::parse(text).value()).get().value();
-  client.wait(deployment).get().value();
-  client.scale("web", 5).get().value();
+  auto deployment =
+      client.service_api().deploy(cluster::JobSpec::parse(text).value()).get().value();
+  client.service_api().wait(deployment).get().value();
+  client.service_api().scale("web", 5).get().value();
 
-  CHECK(value_of(client.wait(value_of(client.scale("web", 2)))).service.ready == 2);
-  JobSpec spec = value_of(client.service_spec("web"));
-  CHECK(value_of(client.deploy(spec)).is_unchanged);
+  CHECK(value_of(client.service_api().wait(value_of(client.service_api().scale("web", 2))))
+            .service.ready == 2);
+  JobSpec spec = value_of(client.service_api().spec("web"));
+  CHECK(value_of(client.service_api().deploy(spec)).is_unchanged);
   spec.stages[0].command.shell = "exec sleep 601";
   spec.service_settings.deployment.batches = {"1"};
   spec.service_settings.deployment.is_manual = true;
-  CHECK_FALSE(value_of(client.plan(spec)).steps.empty());
-  const Deployment canary = value_of(client.deploy(spec));
-  CHECK(value_of(client.wait(canary)).outcome == DeploymentOutcome::paused);
-  CHECK(value_of(client.wait(deployment)).outcome == DeploymentOutcome::reached);
+  CHECK_FALSE(value_of(client.job_api().plan(spec)).steps.empty());
+  const Deployment canary = value_of(client.service_api().deploy(spec));
+  CHECK(value_of(client.service_api().wait(canary)).outcome == DeploymentOutcome::paused);
+  CHECK(value_of(client.service_api().wait(deployment)).outcome == DeploymentOutcome::reached);
 
-  CHECK(value_of(client.wait(value_of(client.cancel_deployment("web")))).service.version == 1);
-  CHECK(error_of(client.wait(canary)).code == Errc::failed);
-  CHECK(value_of(client.service_spec("web")).stages.at(0).command.shell == "exec sleep 600");
+  CHECK(value_of(client.service_api().wait(value_of(client.service_api().cancel_deployment("web"))))
+            .service.version == 1);
+  CHECK(error_of(client.service_api().wait(canary)).code == Errc::failed);
+  CHECK(value_of(client.service_api().spec("web")).stages.at(0).command.shell == "exec sleep 600");
 
-  auto lists = client.watch_instances({.service = "web"});
+  auto lists = client.service_api().watch_instances({.service = "web"});
   const auto is_empty = [&] { return value_of(lists.next()).value().empty(); };
   CHECK_FALSE(is_empty());
-  value_of(client.wait(value_of(client.remove_service("web"))));
+  value_of(client.service_api().wait(value_of(client.service_api().remove("web"))));
   while (!is_empty()) {
   }
-  CHECK(error_of(client.service("web")).code == Errc::not_found);
+  CHECK(error_of(client.service_api().get("web")).code == Errc::not_found);
 }
 
 TEST_CASE("waits continue when the leader is lost", "[client][services]") {
@@ -52,13 +55,13 @@ TEST_CASE("waits continue when the leader is lost", "[client][services]") {
   JobSpec front = spec;
   front.name = "front";
   front.service_settings.depends_on = {"web"};
-  auto deployed = hasty.wait(value_of(client.deploy(front)));
-  const JobHandle job = value_of(client.submit({.stages = spec.stages}));
-  auto ended = hasty.wait(job);
+  auto deployed = hasty.service_api().wait(value_of(client.service_api().deploy(front)));
+  const JobHandle job = value_of(client.job_api().submit({.stages = spec.stages}));
+  auto ended = hasty.job_api().wait(job);
 
   cluster.nodes[cluster.leader()].close();
-  value_of(client.deploy(spec));
-  value_of(client.stop_job(job.id));
+  value_of(client.service_api().deploy(spec));
+  value_of(client.job_api().stop(job.id));
 
   const auto deployed_result = value_of(std::move(deployed));
   CHECK(deployed_result.service.version == 1);

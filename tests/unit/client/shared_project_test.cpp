@@ -28,7 +28,7 @@ struct SharedProject {
   // Returns the warnings and the error.
   std::string deploy(const ApplicationSpec& spec, const ApplicationOptions& options = {}) const {
     std::string text;
-    for (auto events = client.deploy_application(spec, options);;) {
+    for (auto events = client.application_api().deploy(spec, options);;) {
       const auto event = events.next().get();
       if (!event) return text + event.error().context;
       if (!*event) return text;
@@ -38,7 +38,8 @@ struct SharedProject {
 
   Jobs deployed() const {
     Jobs names;
-    for (const auto& one : value_of(client.schedules())) names.emplace(unqualified_name(one.name));
+    for (const auto& one : value_of(client.schedule_api().list()))
+      names.emplace(unqualified_name(one.name));
     return names;
   }
 };
@@ -74,7 +75,7 @@ TEST_CASE_METHOD(SharedProject, "an application gets another's parts only on req
   CHECK(deploy(files("/wiki", {"a"}), {.remove = true}).starts_with("job a belongs"));
   CHECK(deploy(store, {.name = "staging"}).starts_with("job a belongs"));
   CHECK(deployed() == Jobs{"a"});
-  CHECK(value_of(client.secrets()).front().size == 1);
+  CHECK(value_of(client.secret_api().list()).front().size == 1);
 
   CHECK(deploy(wiki, {.adopt = true}).empty());
   CHECK(deploy(store).empty());
@@ -87,7 +88,8 @@ TEST_CASE_METHOD(SharedProject, "a conflict about the volume of a directory name
                  "[client][applications]") {
   const std::string mount = "volumes = ['" + volume_named_after("./data") + ":data']";
   CHECK(deploy(files("/store", {"a"}, mount), {.name = "store"}).empty());
-  value_of(client.change_project("shop", {.notes = {{"application.mount../data", "volume"}}}));
+  value_of(
+      client.project_api().change("shop", {.notes = {{"application.mount../data", "volume"}}}));
 
   CHECK_THAT(deploy(files("/wiki", {"b"}, mount)), Catch::Contains("mounted directory ./data"));
 }

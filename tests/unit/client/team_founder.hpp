@@ -18,8 +18,8 @@ inline Result<TeamInfo> found_team(EmbeddedCluster& cluster, const std::string& 
         answer.is_enforced = true;
         return Op<wire::AdminBody>::ready(wire::AdminBody(answer));
       });
-  value_of(client.teams());  // It waits for the format.
-  return client.create_team(name, options).get();
+  value_of(client.project_api().list_teams());  // It waits for the format.
+  return client.project_api().create_team(name, options).get();
 }
 
 }  // namespace cluster::test

@@ -18,8 +18,9 @@ namespace {
 void found_team_with_data(EmbeddedCluster& cluster, const std::string& name) {
   value_of(found_team(cluster, name));
   const Client client = cluster.connect();
-  value_of(client.set_secret(name + "~key", Bytes("x")));
-  value_of(client.wait(value_of(client.with_project(name).deploy(value_of(JobSpec::parse(R"(
+  value_of(client.secret_api().set(name + "~key", Bytes("x")));
+  value_of(client.service_api().wait(
+      value_of(client.with_project(name).service_api().deploy(value_of(JobSpec::parse(R"(
       name = "db"
       kind = "service"
       ordered = true
@@ -31,8 +32,8 @@ void found_team_with_data(EmbeddedCluster& cluster, const std::string& name) {
 
 std::multiset<std::string> data_of_team(const Client& client, const std::string& name) {
   std::multiset<std::string> data;
-  for (const auto& volume : value_of(client.volumes()).volumes) data.insert(volume.name);
-  for (const auto& secret : value_of(client.secrets())) data.insert(secret.name);
+  for (const auto& volume : value_of(client.volume_api().list()).volumes) data.insert(volume.name);
+  for (const auto& secret : value_of(client.secret_api().list())) data.insert(secret.name);
   std::erase_if(data, [&](const std::string& one) { return !one.starts_with(name + "~"); });
   return data;
 }
@@ -40,7 +41,7 @@ std::multiset<std::string> data_of_team(const Client& client, const std::string&
 void stop_leader_of(EmbeddedCluster& cluster) {
   cluster.nodes[cluster.leader()].close();
   const Client client = cluster.connect();
-  while (!std::ranges::all_of(value_of(client.agents()), &AgentInfo::is_connected))
+  while (!std::ranges::all_of(value_of(client.agent_api().list()), &AgentInfo::is_connected))
     std::this_thread::sleep_for(std::chrono::milliseconds(20));  // poll
 }
 
@@ -60,7 +61,7 @@ TEST_CASE("under random faults a team's removal deletes all its data, and no oth
   const auto failover_at = 1 + random() % 3;
   const auto deletes_from = random() % 3;
   int losses = 0;
-  for (unsigned attempt = 0; value_of(client.teams()).size() == 2; ++attempt) {
+  for (unsigned attempt = 0; value_of(client.project_api().list_teams()).size() == 2; ++attempt) {
     CAPTURE(attempt);
     REQUIRE(attempt < 100);
     if (attempt == failover_at) stop_leader_of(cluster);
@@ -69,12 +70,13 @@ TEST_CASE("under random faults a team's removal deletes all its data, and no oth
                              .with({.cancel = call->stop.get_token()});
     const bool deletes = attempt >= deletes_from;
 
-    const Result<void> done = lossy.remove_team("shop", {.volumes = deletes}).get();
+    const Result<void> done = lossy.project_api().remove_team("shop", {.volumes = deletes}).get();
 
     losses += call->losses;
     const auto left = data_of_team(client, "shop");
     if (!deletes) REQUIRE(left == own);
-    if (deletes && done) REQUIRE(error_of(client.team("shop")).code == Errc::not_found);
+    if (deletes && done)
+      REQUIRE(error_of(client.project_api().get_team("shop")).code == Errc::not_found);
     REQUIRE((left.empty() || left.contains("shop~key")));  // A password outlasts its volumes.
     REQUIRE(data_of_team(client, "shopping") == others);
   }
@@ -82,8 +84,8 @@ TEST_CASE("under random faults a team's removal deletes all its data, and no oth
   CHECK(losses > 0);
   CHECK(value_of(found_team(cluster, "shop")).role == "shop.2");
   CHECK(data_of_team(client, "shop").empty());
-  CHECK(value_of(client.team("shopping")).state == TeamState::active);
-  CHECK(value_of(client.jobs()).size() == 1);
+  CHECK(value_of(client.project_api().get_team("shopping")).state == TeamState::active);
+  CHECK(value_of(client.job_api().list()).size() == 1);
 }
 
 }  // namespace

@@ -56,7 +56,7 @@ TEST_CASE("a node and each of its clients may be the last to end", "[embedding]"
   testing::LocalCluster place(1);
   const auto threads = count_threads();
   NodeWithClients all(place.log_options(0));
-  const auto status = all.client->status();
+  const auto status = all.client->monitoring_api().status();
   const auto value = all.keys->get("a");
   const auto changes = all.watch->next();
 
@@ -101,7 +101,7 @@ TEST_CASE("a forked child gets errors from a node and its clients", "[embedding]
       if (!fails_with(result, Errc::unsupported)) ::_exit(call);
     };
     expect_refusal(all.node->leave().get());
-    expect_refusal(all.client->status().get());
+    expect_refusal(all.client->monitoring_api().status().get());
     expect_refusal(all.keys->open_session(patient.timeout).get());
     expect_refusal(all.watch->next().get());
     expect_refusal(all.events->next().get());
@@ -116,7 +116,7 @@ TEST_CASE("a forked child gets errors from a node and its clients", "[embedding]
   REQUIRE(::waitpid(child, &status, 0) == child);
   CAPTURE(WEXITSTATUS(status));
   CHECK(status == 0);
-  CHECK(all.client->with(patient).status().get());
+  CHECK(all.client->with(patient).monitoring_api().status().get());
 }
 
 }  // namespace cluster::embedding_test

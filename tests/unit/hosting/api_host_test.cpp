@@ -99,7 +99,7 @@ TEST_CASE("records are compared, listed in full and watched", "[hosting]") {
 
   REQUIRE(open.master->ask("admin", wire::RemoveGrantRequest{"bob"}));
   CHECK(records.get("b/1").error().code == Errc::permission);
-  CHECK(open.scope->client.jobs().get().error().code == Errc::permission);
+  CHECK(open.scope->client.job_api().list().get().error().code == Errc::permission);
 }
 
 TEST_CASE("a stream waits for its reader, and ends when that leaves", "[hosting]") {
@@ -123,7 +123,7 @@ TEST_CASE("a stream waits for its reader, and ends when that leaves", "[hosting]
 TEST_CASE("closing a node ends the calls of its handlers", "[hosting]") {
   OpenRequest open([](Exchange&, const Scope& scope) {
     const std::stop_source never;
-    auto events = scope.client.with({.cancel = never.get_token()}).events();
+    auto events = scope.client.with({.cancel = never.get_token()}).monitoring_api().events();
     while (events.next().get()) continue;
   });
 

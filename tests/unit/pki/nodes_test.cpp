@@ -88,7 +88,7 @@ struct Site {
 
   Client admin() { return machines.front().node->client().with({.timeout = 40s}); }
   std::string token(const JoinTokenOptions& options = {}) {
-    return value_of(admin().create_join_token(options)).token;
+    return value_of(admin().authority_api().create_join_token(options)).token;
   }
   void await_voters() {
     REQUIRE(becomes([&] { return machines.front().node->status().voters == 3; }));
@@ -163,7 +163,7 @@ TEST_CASE("a failed join names its cause, leaves nothing, and is audited and lim
   CHECK_THAT(failure({good.kind, good.fingerprint, good.secret, {{"127.0.0.1", free_port()}}}),
              Contains("refused"));
   CHECK(becomes([&] { return failure(wrong).starts_with("too many joins"); }));
-  const auto audit = value_of(site.admin().audit());
+  const auto audit = value_of(site.admin().access_api().audit());
   CHECK(std::ranges::count_if(
             audit, [](const auto& row) { return row.what.starts_with("join with token"); }) == 1);
   CHECK(
@@ -203,14 +203,16 @@ TEST_CASE("revocation ends the connections of users, agents and masters on every
   Sessions bob(site.login("bob").tls());
   REQUIRE(bob.open(impostor, Lane::admin));
 
-  check_revocation(alice.folder(), [&] { value_of(site.admin().revoke_identity("alice")); });
+  check_revocation(alice.folder(),
+                   [&] { value_of(site.admin().authority_api().revoke_identity("alice")); });
   check_revocation(stolen.folder(), [&] {
-    value_of(site.admin().drain_agent(stolen.agent().value()));
-    value_of(site.admin().wait_until_drained(stolen.agent().value()));
-    value_of(site.admin().remove_agent(stolen.agent().value()));
+    value_of(site.admin().agent_api().drain(stolen.agent().value()));
+    value_of(site.admin().agent_api().wait_until_drained(stolen.agent().value()));
+    value_of(site.admin().agent_api().remove(stolen.agent().value()));
   });
-  check_revocation(third.folder(),
-                   [&] { value_of(site.admin().change_members({.remove = {NodeId(3)}})); });
+  check_revocation(third.folder(), [&] {
+    value_of(site.admin().master_api().change_members({.remove = {NodeId(3)}}));
+  });
 
   CHECK(becomes([&] { return stolen.has_failed && third.has_failed; }));
   CHECK(becomes([&] { return bob.closed == 1; }));
@@ -264,14 +266,15 @@ TEST_CASE("a rotation waits for masters, outlasts its leader, and absent holders
   REQUIRE(sessions.open(agent.node->status().agent->endpoint, Lane::agent_admin));
 
   second.stop();
-  const auto before = value_of(site.admin().rotate_authority({.disconnect = disconnects}));
+  const auto before = value_of(site.admin().authority_api().rotate({.disconnect = disconnects}));
   REQUIRE(becomes([&] {
-    return value_of(site.admin().authority()).waiting_for == std::vector<std::string>{"master 2"};
+    return value_of(site.admin().authority_api().get()).waiting_for ==
+           std::vector<std::string>{"master 2"};
   }));
   first.stop();
   second.start();
   first.start();
-  const auto after = value_of(site.admin().wait_until_rotated());
+  const auto after = value_of(site.admin().authority_api().wait_until_rotated());
 
   CHECK(after.fingerprint != before.fingerprint);
   CHECK(agent.certificate().issuer == value_of(parse_certificate(after.certificates)).common_name);
@@ -296,7 +299,7 @@ TEST_CASE("certificates renew themselves, also after the cluster was off beyond 
   site.await_voters();
   const auto now = [] { return std::chrono::system_clock::now(); };
 
-  value_of(site.admin().configure_authority({.certificate_lifetime = 4s}));
+  value_of(site.admin().authority_api().configure({.certificate_lifetime = 4s}));
   for (Machine& machine : site.machines)
     REQUIRE(becomes([&] { return machine.certificate().valid_until < now() + 1h; }));
   for (Machine& machine : site.machines) machine.stop();
@@ -316,8 +319,9 @@ TEST_CASE("certificates renew themselves, also after the cluster was off beyond 
 TEST_CASE("the client of a member's context works in the team's project", "[pki][nodes][teams]") {
   Site site;
   site.create();
-  value_of(site.admin().grant("root", {"admin"}));
-  const TeamInfo team = value_of(site.admin().create_team("shop", {.members = {"alice"}}));
+  value_of(site.admin().access_api().grant("root", {"admin"}));
+  const TeamInfo team =
+      value_of(site.admin().project_api().create_team("shop", {.members = {"alice"}}));
   value_of(Credentials::enroll(site.folder + "/cluster/contexts/work",
                                {.token = team.members.at(0).invitation}));
   ::setenv("XDG_CONFIG_HOME", site.folder.c_str(), 1);
@@ -325,9 +329,9 @@ TEST_CASE("the client of a member's context works in the team's project", "[pki]
   ::unsetenv("XDG_CONFIG_HOME");
   REQUIRE(alice);
 
-  value_of(alice->client().set_secret("key", Bytes("x")));
+  value_of(alice->client().secret_api().set("key", Bytes("x")));
 
-  CHECK(value_of(site.admin().secrets()).at(0).name == "shop~key");
+  CHECK(value_of(site.admin().secret_api().list()).at(0).name == "shop~key");
 }
 
 TEST_CASE("a cluster with certificate files opts in one machine at a time", "[pki][nodes]") {
@@ -353,21 +357,23 @@ TEST_CASE("a cluster with certificate files opts in one machine at a time", "[pk
     machine.options.enrollment.adopt = folder;
     machine.start();
   };
-  CHECK(error_of(site.admin().authority()).code == Errc::not_found);
+  CHECK(error_of(site.admin().authority_api().get()).code == Errc::not_found);
 
   const pki::Folder files(site.folder);
-  CHECK(error_of(
-            site.admin().import_authority(*files.read("ca.pem"), *files.read("agent-old/key.pem")))
+  CHECK(error_of(site.admin().authority_api().import_existing(*files.read("ca.pem"),
+                                                              *files.read("agent-old/key.pem")))
             .code == Errc::invalid_argument);
-  value_of(site.admin().import_authority(*files.read("ca.pem"), *files.read("ca.key")));
+  value_of(
+      site.admin().authority_api().import_existing(*files.read("ca.pem"), *files.read("ca.key")));
   adopt(master, of_master);
   site.join(IdentityKind::agent);
-  value_of(site.admin().rotate_authority());
+  value_of(site.admin().authority_api().rotate());
   const std::vector unmanaged{"agent " + id.value() + " (its certificate is not managed)"};
-  REQUIRE(becomes([&] { return value_of(site.admin().authority()).waiting_for == unmanaged; }));
+  REQUIRE(becomes(
+      [&] { return value_of(site.admin().authority_api().get()).waiting_for == unmanaged; }));
   adopt(agent, of_agent);
 
-  CHECK(value_of(site.admin().wait_until_rotated()).rotations == 1);
+  CHECK(value_of(site.admin().authority_api().wait_until_rotated()).rotations == 1);
   CHECK(value_of(agent.node->wait_until_serving()).agent->id == id);
   CHECK(agent.certificate().names == std::vector<std::string>{"cluster:agent:old", "127.0.0.1"});
 }

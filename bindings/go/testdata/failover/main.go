@@ -30,21 +30,21 @@ func runJob(ctx context.Context, client *cluster.Client) {
 	spec := must(client.ParseJob(ctx, "name = 'go-cat'\nshell = 'cat data'\ncpus = 0.1", cluster.JobFileOptions{}))
 	digest := must(client.StoreUpload(ctx, []byte("\x00\xff\n"), cluster.UploadOptions{Job: spec.Name}))
 	spec.Stages[0].Settings.Uploads = []cluster.Upload{{Source: "data", Digest: digest}}
-	job := must(client.Submit(ctx, spec))
+	job := must(client.JobAPI().Submit(ctx, spec))
 	expect(strings.HasPrefix(job.ID, "shop~"), job)
-	logs, output := must(client.Logs(ctx, job.ID, cluster.LogsOptions{Follow: true})), ""
+	logs, output := must(client.TaskAPI().Logs(ctx, job.ID, cluster.LogsOptions{Follow: true})), ""
 	for logs.Next() {
 		output += string(logs.Value().Data)
 	}
 	expect(logs.Err() == nil && output == "\x00\xff\n", fmt.Sprint(output, logs.Err()))
-	must(client.SetSecret(ctx, "go", []byte("a")))
-	_, err := client.SetSecret(ctx, "go", []byte("b"), cluster.ChangeOptions{ExpectedRevision: cluster.Ptr[uint64](0)})
+	must(client.SecretAPI().Set(ctx, "go", []byte("a")))
+	_, err := client.SecretAPI().Set(ctx, "go", []byte("b"), cluster.ChangeOptions{ExpectedRevision: cluster.Ptr[uint64](0)})
 	expect(errors.Is(err, cluster.ErrConflict), err)
-	err = client.RemoveSecret(ctx, "go")
+	err = client.SecretAPI().Remove(ctx, "go")
 	expect(err == nil, err)
-	_, err = client.WithToken("wrong").Jobs(ctx)
+	_, err = client.WithToken("wrong").JobAPI().List(ctx)
 	expect(errors.Is(err, cluster.ErrPermission), err)
-	_, err = client.NodeStatus(ctx)
+	_, err = client.MonitoringAPI().NodeStatus(ctx)
 	expect(errors.Is(err, cluster.ErrUnsupported), err)
 }
 
@@ -56,8 +56,8 @@ func main() {
 	runJob(ctx, client)
 
 	spec := must(client.ParseJob(ctx, "name = 'go'\nshell = 'true'\ncpus = 1000", cluster.JobFileOptions{}))
-	first := must(client.Submit(ctx, spec))
-	states := must(client.WatchJob(ctx, first.ID))
+	first := must(client.JobAPI().Submit(ctx, spec))
+	states := must(client.JobAPI().Watch(ctx, first.ID))
 	expect(states.Next(), states.Err())
 	fmt.Println("ready")
 	var hasEnded atomic.Bool
@@ -66,9 +66,9 @@ func main() {
 		hasEnded.Store(true)
 	}()
 	for fmt.Println(first.ID); !hasEnded.Load(); {
-		fmt.Println(must(client.Submit(ctx, spec)).ID)
+		fmt.Println(must(client.JobAPI().Submit(ctx, spec)).ID)
 	}
-	must(client.StopJob(ctx, first.ID))
+	must(client.JobAPI().Stop(ctx, first.ID))
 	for states.Next() {
 	}
 	expect(states.Err() == nil && states.Value().State == cluster.JobStateStopped, fmt.Sprint(states.Value(), states.Err()))

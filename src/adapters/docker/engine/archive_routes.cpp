@@ -31,19 +31,20 @@ Result<void> upload_archive(Request& request, const ExecSession& session) {
     const auto size = (*plain)->read(part.data(), part.size(), request.stop);
     if (!size) return size.error();
     if (*size == 0) break;
-    if (auto sent = request.client.write_exec(session, Bytes(part.substr(0, *size))).get(); !sent)
+    if (auto sent = request.client.exec_api().write(session, Bytes(part.substr(0, *size))).get();
+        !sent)
       return sent;
   }
   if (auto complete = (*plain)->finish(request.stop); !complete) return complete;
-  return request.client.close_exec_input(session).get();
+  return request.client.exec_api().close_input(session).get();
 }
 
 Result<void> run_archive(Request& request, const std::string& task, const std::string& path,
                          const TaskArchiveOptions& options, const ArchiveSink& on_output) {
-  const auto session = request.client.start_archive(task, path, options).get();
+  const auto session = request.client.exec_api().start_archive(task, path, options).get();
   if (!session) return session.error();
   Result<void> result = options.extract ? upload_archive(request, *session) : Result<void>();
-  auto events = request.client.exec_output(*session);
+  auto events = request.client.exec_api().output(*session);
   for (std::string problems; result;) {
     const auto next = events.next().get();
     if (!next) result = next.error();
@@ -59,7 +60,7 @@ Result<void> run_archive(Request& request, const std::string& task, const std::s
                      std::string(without_spaces(problems)) + event.message};
     }
   }
-  static_cast<void>(lasting_client(request).close_exec(*session).get());
+  static_cast<void>(lasting_client(request).exec_api().close(*session).get());
   return result;
 }
 
@@ -167,7 +168,7 @@ Result<Reply> export_container(Request& request, const Container& container) {
 
 Result<Reply> get_container_changes(Request& request, const Container& container) {
   return read_container_files(request, container, [&](const std::string& task) -> Result<Reply> {
-    const auto changes = request.client.file_changes(task).get();
+    const auto changes = request.client.task_api().file_changes(task).get();
     if (!changes) return changes.error();
     Json rows = Json::array();
     for (const FileChange& one : *changes)
@@ -199,6 +200,7 @@ Result<Reply> read_container_files(Request& request, const Container& container,
   auto reply = with_container_files(request, container, use);
   if (reply || !container.is_running() ||
       !request.client.with({.timeout = end_report_time})
+           .job_api()
            .wait(handle_of_job(request, container.job()))
            .get())
     return reply;

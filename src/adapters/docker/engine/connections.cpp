@@ -170,7 +170,7 @@ Result<void> apply_container_networks(const Scope& scope, const Container& conta
   JobNetwork network{
       .segments = settings.segments, .links = settings.links, .internal = settings.internal};
   for (const ServiceAlias& alias : settings.aliases) network.aliases.push_back(alias.name);
-  return lasting_client(scope).change_job_network(container.job(), std::move(network)).get();
+  return lasting_client(scope).job_api().change_network(container.job(), std::move(network)).get();
 }
 
 Result<void> add_container_links(const Scope& scope, const Container& container, StageSpec& stage) {

@@ -35,6 +35,7 @@ Result<JobSpec> runnable_job_of(const Scope& scope, const Container& container) 
 
 Result<void> await_job_end(const Scope& scope, const std::string& job, Duration timeout) {
   const auto ended = scope.client.with({.timeout = timeout, .cancel = scope.stop})
+                         .job_api()
                          .wait(handle_of_job(scope, job))
                          .get();
   return ended || ended.error().code == Errc::not_found ? Result<void>() : ended.error();
@@ -83,12 +84,13 @@ Result<void> submit_run(const Scope& scope, Container& container, JobSpec job) {
     if (container.is_running()) return {};
     job.id = JobId(container.job());
     settings.network.publish = container.ports;
-    const auto submitted = lasting_client(scope).submit(job).get();
+    const auto submitted = lasting_client(scope).job_api().submit(job).get();
     if (submitted) return {};
     const Error& error = submitted.error();
     const bool is_taken = error.code == Errc::already_exists;
     if (!is_taken && error.reason != reasons::port_reserved) return error;
-    if (scope.client.job(container.job()).get()) return {};  // Another request has started it.
+    if (scope.client.job_api().get(container.job()).get())
+      return {};  // Another request has started it.
     if (ports->avoid(error.reason.value("port"))) continue;
     if (!is_taken) return error;
     return Error{
@@ -114,7 +116,7 @@ Result<void> await_command_end(const Scope& scope, const Container& container, D
 Result<void> signal_and_await(const Scope& scope, const Container& container, int signal,
                               Duration timeout) {
   const auto sent =
-      scope.client.signal_task(container.task(), static_cast<std::uint32_t>(signal)).get();
+      scope.client.task_api().signal(container.task(), static_cast<std::uint32_t>(signal)).get();
   return sent && timeout > Duration() ? await_job_end(scope, container.job(), timeout) : sent;
 }
 
@@ -143,13 +145,13 @@ bool fits_no_agent(const TaskInfo& task) {
 }
 
 bool may_add_agents(const Scope& scope) {
-  const auto pools = scope.client.pools().get();
+  const auto pools = scope.client.pool_api().list().get();
   return !pools || !pools->empty();
 }
 
 // Returns the message of an attempt whose agent could not reach a registry; empty if there is none.
 std::string download_failure_of(const Scope& scope, const std::string& job) {
-  const auto tasks = scope.client.tasks({.job = job}).get();
+  const auto tasks = scope.client.task_api().list({.job = job}).get();
   if (!tasks) return {};
   const auto failed = std::ranges::find(*tasks, "source", &TaskInfo::reason);
   return failed == tasks->end() ? "" : failed->message;
@@ -192,7 +194,7 @@ Result<TaskInfo> await_launch(const Scope& scope, const std::string& job,
 }
 
 void abandon_job(const Scope& scope, const std::string& job) {
-  static_cast<void>(lasting_client(scope).stop_job(job).get());
+  static_cast<void>(lasting_client(scope).job_api().stop(job).get());
 }
 
 JobHandle handle_of_job(const Scope& scope, const std::string& job) {
@@ -262,7 +264,8 @@ Result<void> stop_container(const Scope& request, const Container& container,
   const auto noted = scope.records.write(
       {container_event(container, "kill", {{"signal", std::to_string(first)}})});
   if (!noted) return noted.error();
-  if (container.is_paused) static_cast<void>(scope.client.resume_task(container.task()).get());
+  if (container.is_paused)
+    static_cast<void>(scope.client.task_api().resume(container.task()).get());
   // Stopping the job sends its own signal, and waits no longer than its own grace period.
   bool has_waited = false;
   if (container.is_running() && (first != own_signal || grace > stage.kill_grace)) {
@@ -271,7 +274,7 @@ Result<void> stop_container(const Scope& request, const Container& container,
     if (done && restarts && first != SIGKILL) done = await_command_end(scope, container, grace);
     has_waited = !done && done.error().code == Errc::timed_out;
   }
-  const auto stopped = scope.client.stop_job(container.job()).get();
+  const auto stopped = scope.client.job_api().stop(container.job()).get();
   if (!stopped && stopped.error().code != Errc::not_found) return stopped.error();
   if (has_waited || grace == Duration() || !await_job_end(scope, container.job(), grace)) {
     static_cast<void>(signal_and_await(scope, container, SIGKILL, {}));
@@ -343,7 +346,7 @@ Result<Reply> with_container_files(const Scope& scope, Container container,
   job->stages.front().attempts_max = 1;  // Nobody would use or stop another attempt.
   settings.await_reader = false;
   settings.time_max = std::chrono::hours(1);
-  const auto submitted = lasting_client(scope).submit(*std::move(job)).get();
+  const auto submitted = lasting_client(scope).job_api().submit(*std::move(job)).get();
   auto task = submitted ? await_launch(scope, id) : submitted.error();
   if (task && is_terminal(task->state)) task = Error{Errc::failed, task->message};
   const auto place = [&](Container& now, Writes&) -> Result<void> {

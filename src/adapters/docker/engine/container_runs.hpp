@@ -19,7 +19,7 @@ Result<TaskInfo> await_launch(const Scope&, const std::string& job,
                               const std::function<void(const std::string&)>& on_progress = {},
                               Duration retry_time = placement_time_max);
 void abandon_job(const Scope&, const std::string& job);  // It works after the client has left.
-// `Client::wait` takes ids as the masters return them, which include the project.
+// `JobApi::wait` takes ids as the masters return them, which include the project.
 JobHandle handle_of_job(const Scope&, const std::string& job);
 
 Result<Container> set_container_paused(Request&, const Container&, bool pauses);

@@ -54,7 +54,7 @@ bool remove_moved_layer(const Scope& scope, const Json& layer, const VolumeList&
   const std::string name = text_at(layer, "volume");
   return std::ranges::all_of(copies.volumes, [&](const VolumeInfo& copy) {
     return unqualified_name(copy.name) != name || copy.agent == text_at(layer, "agent") ||
-           scope.client.remove_volume(copy.name, {.agent = copy.agent}).get().has_value();
+           scope.client.volume_api().remove(copy.name, {.agent = copy.agent}).get().has_value();
   });
 }
 
@@ -98,8 +98,8 @@ bool restarts_after_kill(const Container& container) {
 // If this fails, the next request or the leader's cleanup repeats it.
 Result<Container> cancel_container_restart(const Scope& scope, const Container& container) {
   const Client client = lasting_client(scope).with({.timeout = std::chrono::seconds(2)});
-  const auto job = client.stop_job(container.job()).get();
-  if (!job || !client.wait(*job).get()) return container;
+  const auto job = client.job_api().stop(container.job()).get();
+  if (!job || !client.job_api().wait(*job).get()) return container;
   const auto task = latest_task(scope, container.job());
   if (!task || !*task || !is_terminal((*task)->state)) return container;
   return record_task(scope, container, **task);
@@ -143,7 +143,7 @@ Result<std::vector<Container>> list_containers(const Scope& scope) {
   if (!stored) return stored.error();
   std::vector<Container> containers;
   if (stored->records.empty()) return containers;
-  auto listing = scope.client.tasks({.open_only = true, .allow_missing = true});
+  auto listing = scope.client.task_api().list({.open_only = true, .allow_missing = true});
   containers.reserve(stored->records.size());
   for (const hosting::Record& record : stored->records) {
     auto container = decode_container(record.value, record.revision);
@@ -169,7 +169,7 @@ Result<std::vector<Container>> list_containers(const Scope& scope) {
 }
 
 Result<std::optional<TaskInfo>> latest_task(const Scope& scope, const std::string& job) {
-  const auto tasks = scope.client.tasks({.job = job}).get();
+  const auto tasks = scope.client.task_api().list({.job = job}).get();
   if (!tasks && tasks.error().code != Errc::not_found) return tasks.error();
   if (!tasks) return std::optional<TaskInfo>();
   TaskInfo task;
@@ -180,7 +180,7 @@ Result<std::optional<TaskInfo>> latest_task(const Scope& scope, const std::strin
   if (!tasks->empty() && (!is_terminal(task.state) || task.state == TaskState::finished))
     return std::optional(task);
   // The job may launch another task, or may have ended without any.
-  const auto info = scope.client.job(job).get();
+  const auto info = scope.client.job_api().get(job).get();
   if (!info && info.error().code != Errc::not_found) return info.error();
   if (info && !is_terminal(info->state)) return std::optional(TaskInfo{.id = task.id});
   if (info && tasks->empty()) {
@@ -284,7 +284,7 @@ void clean_up_containers(const Scope& scope) {
   remove_released_volumes(scope);
   const auto layers = scope.records.list(unused_layers);
   if (!layers || layers->records.empty()) return;
-  const auto agents = scope.client.agents().get();
+  const auto agents = scope.client.agent_api().list().get();
   if (!agents) return;
   std::optional<VolumeList> copies;
   for (const hosting::Record& record : layers->records) {
@@ -297,12 +297,13 @@ void clean_up_containers(const Scope& scope) {
         std::ranges::find(*agents, AgentId(text_at(*layer, "agent")), &AgentInfo::id);
     if (agent != agents->end() && agent->state != AgentPresence::gone) {
       if (!agent->is_connected) continue;
-      const auto removed =
-          scope.client.remove_volume(text_at(*layer, "volume"), {.agent = agent->id.value()}).get();
+      const auto removed = scope.client.volume_api()
+                               .remove(text_at(*layer, "volume"), {.agent = agent->id.value()})
+                               .get();
       if (!removed && removed.error().code != Errc::not_found) continue;
     }
     if (!copies) {
-      auto list = scope.client.volumes().get();
+      auto list = scope.client.volume_api().list().get();
       if (!list) return;
       copies = *std::move(list);
     }

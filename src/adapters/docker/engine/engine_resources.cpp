@@ -16,7 +16,7 @@ void warn_about_limits(const Scope& scope, const StageSpec& stage,
                        std::vector<std::string>& warnings) {
   const TaskSettings& settings = stage.settings;
   if (settings.cpu_burst && settings.cpus_max <= 0 && stage.resources.mem() == Scalar()) return;
-  const auto agents = scope.client.agents().get();
+  const auto agents = scope.client.agent_api().list().get();
   if (!agents) return;
   for (const AgentInfo& agent : *agents) {
     if (agent.state != AgentPresence::registered || enforces_limits(agent)) continue;
@@ -27,7 +27,7 @@ void warn_about_limits(const Scope& scope, const StageSpec& stage,
 
 std::map<std::string, std::uint64_t> volume_sizes(const Scope& scope) {
   std::map<std::string, std::uint64_t> sizes;
-  if (const auto list = scope.client.volumes().get()) {
+  if (const auto list = scope.client.volume_api().list().get()) {
     for (const VolumeInfo& volume : list->volumes)
       sizes[std::string(unqualified_name(volume.name))] += volume.bytes;
   }

@@ -41,7 +41,7 @@ Result<void> serve_next_exec_request(const Scope& scope, const std::string& id,
   if (const auto asked = marathon::parse_json(record.value); asked && asked->contains("rows")) {
     const TerminalSize size{static_cast<std::uint16_t>(number_at(*asked, "rows")),
                             static_cast<std::uint16_t>(number_at(*asked, "columns"))};
-    static_cast<void>(scope.client.resize_exec(session, size).get());
+    static_cast<void>(scope.client.exec_api().resize(session, size).get());
   }
   const auto removed = scope.records.remove(record.key, record.revision);
   return removed || removed.error().code == Errc::conflict ? Result<void>() : removed.error();

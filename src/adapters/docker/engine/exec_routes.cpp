@@ -126,9 +126,9 @@ std::uint32_t relay_exec(Request& request, const Json& body, const ExecSession& 
     if (has_input ? !relay_input(request, session, keys.value(), stop) : has_terminal) return;
     // As in Docker, the end of a terminal's input detaches the client, and the command continues.
     if (has_terminal) return request.exchange.end_stream();
-    static_cast<void>(client.with({.cancel = stop}).close_exec_input(session).get());
+    static_cast<void>(client.with({.cancel = stop}).exec_api().close_input(session).get());
   });
-  auto events = client.exec_output(session);
+  auto events = client.exec_api().output(session);
   for (;;) {
     const auto next = events.next().get();
     if (!next && out) out->write(true, next.error().context + "\n");
@@ -164,7 +164,8 @@ Result<Reply> start_exec_instance(Request& request, RelayedExecs& relayed) {
                                                     {{"execID", request.name}})});
   if (!claimed) return claimed.error();
   const Client lasting = lasting_client(request);
-  const auto session = lasting.start_exec(container->task(), texts_at(body, "Cmd"), *options).get();
+  const auto session =
+      lasting.exec_api().start(container->task(), texts_at(body, "Cmd"), *options).get();
   std::uint32_t code = 126;
   std::jthread requests;
   if (session) {
@@ -173,7 +174,7 @@ Result<Reply> start_exec_instance(Request& request, RelayedExecs& relayed) {
     });
     relayed.set(request.name, std::pair(lasting, *session));
     code = relay_exec(request, body, *session);
-    static_cast<void>(lasting.close_exec(*session).get());
+    static_cast<void>(lasting.exec_api().close(*session).get());
   }
   requests.request_stop();  // The next write wakes that thread.
   // The client asks for the exit code as soon as the stream ends.
@@ -226,7 +227,7 @@ Result<Reply> resize_exec_instance(Request& request, const RelayedExecs& relayed
   if (const auto exec = find_exec(request); !exec) return exec.error();
   const auto entry = relayed.find(request.name);
   if (entry) {
-    const auto resized = entry->first.resize_exec(entry->second, *size).get();
+    const auto resized = entry->first.exec_api().resize(entry->second, *size).get();
     if (!resized) return resized.error();
   } else {
     const auto reached = reach_exec(request, request.name, *size);

@@ -112,7 +112,7 @@ Result<Reply> commit_container(Request& request) {
     // If this master dies, the record tells the user to unpause it.
     const auto paused = pauses ? set_container_paused(request, *container, true) : container;
     if (!paused) {
-      static_cast<void>(lasting_client(request).resume_task(task).get());
+      static_cast<void>(lasting_client(request).task_api().resume(task).get());
       return paused.error();
     }
     ImageSpool spool(request);
@@ -242,6 +242,7 @@ Result<Reply> save_images(Request& request) {
 
 Result<SpooledImage> flatten_image(Request& request, ImageSpool& spool, const Json& image) {
   const auto job = lasting_client(request)
+                       .job_api()
                        .submit(image_job(text_at(image, "source"), BuiltinCommand::pause))
                        .get();
   if (!job) return job.error();

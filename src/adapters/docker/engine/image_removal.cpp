@@ -57,7 +57,7 @@ Result<void> erase_image(const Scope& scope, const std::vector<Json>& names, boo
     if (auto kept = store_image(scope, image, untagged_name(image), "untag"); !kept)
       return kept.error();
   } else if (json_at(image, "held") == true) {
-    if (auto released = lasting_client(scope).release_image(text_at(image, "source")).get();
+    if (auto released = lasting_client(scope).image_api().release(text_at(image, "source")).get();
         !released)
       return released;
   }

@@ -85,8 +85,8 @@ Result<void> copy_to_sink(const agentlib::TarReader::Read& read, const ArchiveSi
 
 ImageSpool::ImageSpool(const Scope& scope) {
   if (scope.project == default_project) return;
-  const auto project = scope.client.project(scope.project).get();
-  const auto roles = project ? scope.client.roles().get() : project.error();
+  const auto project = scope.client.project_api().get(scope.project).get();
+  const auto roles = project ? scope.client.role_api().list().get() : project.error();
   if (roles) budgets_ = registry::disk_budgets(*roles, project->role);
 }
 
@@ -231,9 +231,9 @@ Result<Json> ImageSpool::store_manifest(const Scope& scope, const SpooledBlob& m
   if (marathon::printed(json_at(*config, "config")).size() > hosting::record_size_max / 2)
     return Error{Errc::too_large,
                  "the image's configuration is too large; shorten its labels and variables"};
-  const auto stored =
-      scope.client.store_image("docker-" + scope.project, layout_->directory, manifest.digest)
-          .get();
+  const auto stored = scope.client.image_api()
+                          .store("docker-" + scope.project, layout_->directory, manifest.digest)
+                          .get();
   if (!stored) return stored.error();
   Json record = {{"digest", manifest.digest},
                  {"source", stored->image},

@@ -27,7 +27,8 @@ bool is_native_image(std::string_view name) {
 // A job pulls it, so credentials, permissions and quotas apply as for any task.
 Result<Json> describe_image(const Scope& scope, const std::string& name,
                             const std::function<void(const std::string&)>& on_progress) {
-  const auto handle = scope.client.submit(image_job(name, BuiltinCommand::describe_image)).get();
+  const auto handle =
+      scope.client.job_api().submit(image_job(name, BuiltinCommand::describe_image)).get();
   if (!handle) return handle.error();
   const auto task = await_launch(scope, handle->id, on_progress, pull_retry_time);
   if (!task) {
@@ -37,7 +38,8 @@ Result<Json> describe_image(const Scope& scope, const std::string& name,
   if (is_terminal(task->state) && task->state != TaskState::finished)
     return Error{Errc::not_found, "No such image: " + task->message};
   std::string text;
-  for (auto logs = scope.client.logs(task->id, {.follow = true, .standard_error = false});
+  for (auto logs =
+           scope.client.task_api().logs(task->id, {.follow = true, .standard_error = false});
        !text.ends_with('\n');) {
     const auto event = logs.next().get();
     if (!event) return event.error();

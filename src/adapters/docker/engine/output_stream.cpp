@@ -43,8 +43,10 @@ Result<void> relay_input(Request& request, const ExecSession& session, DetachKey
     if (data->empty()) return {};
     *data = keys.filter(*data);
     if (data->empty()) continue;
-    auto written =
-        request.client.with({.cancel = stop}).write_exec(session, Bytes(*std::move(data))).get();
+    auto written = request.client.with({.cancel = stop})
+                       .exec_api()
+                       .write(session, Bytes(*std::move(data)))
+                       .get();
     if (!written) return written;
   }
   return {};

@@ -24,7 +24,7 @@ Result<Reply> get_container_processes(Request& request) {
                      ", use `docker exec CONTAINER ps`"};
   const auto container = find_running_container(request, request.name);
   if (!container) return container.error();
-  const auto processes = request.client.processes(container->task()).get();
+  const auto processes = request.client.task_api().processes(container->task()).get();
   if (!processes) return processes.error();
   Json rows = Json::array();
   for (const ProcessInfo& one : *processes) {
@@ -46,7 +46,9 @@ Result<Container> set_container_paused(Request& request, const Container& contai
     if (now.phase != ContainerPhase::running)
       return Error{Errc::conflict, "container " + now.id + " is not running"};
     // This comes first, because an interrupted request may have left the record behind.
-    if (auto set = (pauses ? client.pause_task(now.task()) : client.resume_task(now.task())).get();
+    if (auto set =
+            (pauses ? client.task_api().pause(now.task()) : client.task_api().resume(now.task()))
+                .get();
         !set)
       return set;
     if (now.is_paused == pauses)

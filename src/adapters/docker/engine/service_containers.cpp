@@ -74,7 +74,8 @@ Result<std::vector<Container>> list_service_containers(const Scope& scope, bool 
   }
   const auto networks = list_networks(scope);
   if (!networks) return networks.error();
-  const auto tasks = scope.client.tasks({.open_only = !with_ended, .allow_missing = true}).get();
+  const auto tasks =
+      scope.client.task_api().list({.open_only = !with_ended, .allow_missing = true}).get();
   if (!tasks) return tasks.error();
   for (const TaskInfo& task : *tasks) {
     if ((task.state == TaskState::running || (with_ended && task.exit)) &&

@@ -33,7 +33,7 @@ Result<void> copy_task_log(const Client& client, const std::string& task, LogCop
   std::array<bool, 2> is_within_line{};
   const bool needs_start = copy.options.lossless && copy.options.since == WallTime();
   Result<void> result;
-  for (auto logs = client.logs(task, copy.options);;) {
+  for (auto logs = client.task_api().logs(task, copy.options);;) {
     const auto next = logs.next().get();
     if (!next && (needs_start || next.error().code != Errc::truncated)) return next.error();
     if (!next || !*next) return result;
@@ -65,7 +65,7 @@ Result<std::uint32_t> count_last_lines(const Client& client, const std::string& 
                                        LogsOptions options) {
   options.follow = false;
   std::uint32_t lines = 0;
-  for (auto logs = client.logs(task, options); lines < options.tail;) {
+  for (auto logs = client.task_api().logs(task, options); lines < options.tail;) {
     const auto next = logs.next().get();
     if (!next) return next.error();
     if (!*next) return lines;
@@ -125,23 +125,23 @@ Result<Reply> get_container_logs(Request& request, const Container& container) {
 bool feed_container(Request& request, const Container& container, bool closes_input,
                     const DetachKeys& keys, const std::stop_token& stop) {
   const Client client = request.client.with({.cancel = stop});
-  auto session = client.attach(container.task()).get();
+  auto session = client.exec_api().attach(container.task()).get();
   if (!session) return true;  // The command has ended already.
   auto relayed = relay_input(request, *session, keys, stop);
   while (!relayed && relayed.error().code != Errc::cancelled) {  // The agent may have restarted.
-    static_cast<void>(lasting_client(request).close_exec(*session).get());
-    session = client.attach(container.task()).get();
+    static_cast<void>(lasting_client(request).exec_api().close(*session).get());
+    session = client.exec_api().attach(container.task()).get();
     if (!session) return true;
     // A person notices lost keys, but a pipe must not continue after a gap.
     if (!container.has_terminal) request.exchange.abort();
     relayed = relay_input(request, *session, keys, stop);
   }
-  if (relayed && closes_input && client.close_exec_input(*session).get()) {
+  if (relayed && closes_input && client.exec_api().close_input(*session).get()) {
     // Closing the session would discard the input that the command has not read yet.
-    auto events = client.exec_output(*session);
+    auto events = client.exec_api().output(*session);
     for (auto event = events.next().get(); event && *event;) event = events.next().get();
   }
-  static_cast<void>(lasting_client(request).close_exec(*session).get());
+  static_cast<void>(lasting_client(request).exec_api().close(*session).get());
   return closes_input || !relayed;
 }
 
@@ -208,7 +208,7 @@ Result<Reply> attach_container(Request& request, const Container& found) {
   if (has_output) {
     copy_container_log(client, *container, {options}, out);
   } else {
-    static_cast<void>(client.wait(handle_of_job(request, container->job())).get());
+    static_cast<void>(client.job_api().wait(handle_of_job(request, container->job())).get());
   }
   return streamed_reply();
 }
@@ -219,9 +219,9 @@ Result<Reply> resize_container(Request& request) {
   const auto container = find_running_container(request, request.name);
   if (!container) return container.error();
   if (!container->has_terminal) return empty_reply(200);
-  const auto session = request.client.attach(container->task(), {.size = *size}).get();
+  const auto session = request.client.exec_api().attach(container->task(), {.size = *size}).get();
   if (!session) return session.error();
-  static_cast<void>(lasting_client(request).close_exec(*session).get());
+  static_cast<void>(lasting_client(request).exec_api().close(*session).get());
   return empty_reply(200);
 }
 
@@ -230,7 +230,8 @@ Result<Reply> resize_container(Request& request) {
 void await_container_change(const Scope& scope, const Container& known, bool restarts) {
   for (;;) {
     if (restarts && !pause_for(scope, RestartPolicy().delay / 5)) return;
-    if (!restarts) static_cast<void>(scope.client.wait(handle_of_job(scope, known.job())).get());
+    if (!restarts)
+      static_cast<void>(scope.client.job_api().wait(handle_of_job(scope, known.job())).get());
     const auto now = find_container(scope, known.id);
     if (!restarts || !now || now->revision != known.revision) return;
   }
@@ -303,11 +304,11 @@ Result<Reply> get_container_stats(Request& request, const Container& container) 
   const bool streams = !request.query.contains("stream") || query_flag(request.query, "stream");
   if (streams) request.exchange.begin_stream({.content_type = "application/json"});
   // A container without a limit may use all memory of its agent.
-  const auto host = request.client.agent(container.agent).get();
+  const auto host = request.client.agent_api().get(container.agent).get();
   const auto memory =
       static_cast<std::uint64_t>(host ? host->total.mem().in_thousandths() / 1000 : 0) << 20;
   for (Json stats = Json::object();;) {
-    const auto report = request.client.usage({.job = container.job()}).get();
+    const auto report = request.client.monitoring_api().usage({.job = container.job()}).get();
     if (!report) return streams ? Result<Reply>(streamed_reply()) : report.error();
     TaskUsage usage;
     for (const AgentUsage& agent : report->agents) {

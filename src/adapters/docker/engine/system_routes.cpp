@@ -28,7 +28,7 @@ Result<Reply> get_engine_info(Request& request) {
   Scalar cpus;
   Scalar memory;
   bool has_limits = true;
-  if (const auto agents = request.client.agents().get()) {
+  if (const auto agents = request.client.agent_api().list().get()) {
     for (const AgentInfo& agent : *agents) {
       if (agent.state != AgentPresence::registered) continue;
       has_limits = has_limits && enforces_limits(agent);
@@ -89,7 +89,7 @@ bool is_wanted_event(const Json& event, const Filters& filters) {
 // Records what the tasks of containers do at once. The leader's cleanup would take seconds.
 void follow_container_tasks(const Scope& request, const std::stop_token& stop) {
   constexpr std::string_view prefix = "docker-";
-  auto batches = request.client.with({.cancel = stop}).events({.cursor = "now"});
+  auto batches = request.client.with({.cancel = stop}).monitoring_api().events({.cursor = "now"});
   for (auto batch = batches.next().get(); batch && *batch; batch = batches.next().get()) {
     std::set<std::string> ids;
     for (const RowChange& row : (*batch)->rows) {

@@ -38,7 +38,7 @@ void check_network_options(ObjectReader& in) {
 }
 
 Result<void> check_isolation(const Scope& scope, const std::string& network) {
-  const auto agents = scope.client.agents().get();
+  const auto agents = scope.client.agent_api().list().get();
   if (!agents) return agents.error();
   for (const AgentInfo& agent : *agents) {
     if (agent.state == AgentPresence::gone || !agent.subnet.empty()) continue;

@@ -36,14 +36,14 @@ std::string other_owner_of(const VolumeInfo& copy, const StoredObject& volume, b
   return "was created by " + (creator.empty() ? "another job" : copy.creator);
 }
 
-// Services with shared mounts are not among the users that `Client::volumes` names.
+// Services with shared mounts are not among the users that `VolumeApi::list` names.
 Result<std::string> other_user_of(const Scope& scope, const StoredObject& volume) {
   if (is_anonymous_volume(volume)) return std::string();
-  const auto services = scope.client.services().get();
+  const auto services = scope.client.service_api().list().get();
   if (!services) return services.error();
   for (const ServiceInfo& service : *services) {
     if (service.is_stopping || swarm_service_of(service)) continue;
-    const auto spec = scope.client.service_spec(service.name).get();
+    const auto spec = scope.client.service_api().spec(service.name).get();
     if (!spec && spec.error().code != Errc::not_found) return spec.error();
     if (!spec) continue;
     const TaskSettings& settings = spec->stages.front().settings;
@@ -76,7 +76,7 @@ Result<void> check_volume_owner(const Scope& scope, const StoredObject& volume,
 // size. Fails with `conflict` while a task uses it.
 Result<std::uint64_t> destroy_volume(const Scope& scope, const StoredObject& volume, bool is_forced,
                                      bool is_delegated) {
-  auto list = scope.client.volumes().get();
+  auto list = scope.client.volume_api().list().get();
   if (!list) return list.error();
   std::vector<VolumeInfo>& copies = list->volumes;
   std::erase_if(copies,
@@ -96,7 +96,7 @@ Result<std::uint64_t> destroy_volume(const Scope& scope, const StoredObject& vol
   }
   std::uint64_t bytes = 0;
   for (const VolumeInfo& copy : copies) {
-    const auto removed = scope.client.remove_volume(copy.name, {.agent = copy.agent}).get();
+    const auto removed = scope.client.volume_api().remove(copy.name, {.agent = copy.agent}).get();
     if (!removed && removed.error().code != Errc::not_found) return removed.error();
     bytes += copy.bytes;
   }
@@ -147,7 +147,7 @@ Result<std::uint64_t> await_removal(const Scope& scope, const StoredObject& volu
 
 Result<bool> may_delete_volumes(const Scope& scope) {
   for (const char* right : {"agents", "view"}) {
-    const auto check = scope.client.with_project("").check_permission(right).get();
+    const auto check = scope.client.with_project("").access_api().check(right).get();
     if (!check) return check.error();
     if (!check->is_allowed) return false;
   }

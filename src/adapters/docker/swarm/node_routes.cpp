@@ -18,7 +18,7 @@ struct SwarmNode {
 };
 
 Result<std::vector<SwarmNode>> list_nodes(const Scope& scope) {
-  auto agents = scope.client.agents().get();
+  auto agents = scope.client.agent_api().list().get();
   if (!agents) return agents.error();
   std::vector<SwarmNode> nodes;
   for (AgentInfo& agent : *agents) {
@@ -92,14 +92,15 @@ Result<AgentInfo> set_availability(const Scope& scope, const AgentInfo& agent,
                                    const std::string& wanted) {
   const std::string& id = agent.id.value();
   if (wanted == availability_of(agent)) return agent;
-  if (wanted == "drain") return scope.client.drain_agent(id).get();
+  if (wanted == "drain") return scope.client.agent_api().drain(id).get();
   // A drain cannot be cancelled. If it takes too long, the next call says so.
   if (agent.mode == AgentMode::draining)
     static_cast<void>(scope.client.with({.timeout = std::chrono::minutes(1), .cancel = scope.stop})
+                          .agent_api()
                           .wait_until_drained(id)
                           .get());
-  auto active = scope.client.activate_agent(id).get();
-  return active && wanted == "pause" ? scope.client.deactivate_agent(id).get() : active;
+  auto active = scope.client.agent_api().activate(id).get();
+  return active && wanted == "pause" ? scope.client.agent_api().deactivate(id).get() : active;
 }
 
 Reply announce_node(const Scope& scope, const char* action, const SwarmNode& node) {
@@ -130,8 +131,9 @@ Result<Reply> update_node(Request& request) {
   }
   Result<AgentInfo> agent = node->agent;
   if (change.labels != agent->labels)
-    agent =
-        request.client.label_agent(node->id, change, {.expected_revision = agent->revision}).get();
+    agent = request.client.agent_api()
+                .label(node->id, change, {.expected_revision = agent->revision})
+                .get();
   if (agent) agent = set_availability(request, *agent, availability);
   if (!agent) return agent.error();
   return announce_node(request, "update", *node);
@@ -142,7 +144,7 @@ Result<Reply> delete_node(Request& request) {
   if (!node) return node.error();
   if (node->agent.state == AgentPresence::registered && !query_flag(request.query, "force"))
     return Error{Errc::invalid_argument, "node " + node->id + " is not down and can't be removed"};
-  if (const auto removed = request.client.remove_agent(node->id).get(); !removed)
+  if (const auto removed = request.client.agent_api().remove(node->id).get(); !removed)
     return removed.error();
   return announce_node(request, "remove", *node);
 }

@@ -64,7 +64,7 @@ Result<Reply> create_secret(Request& request, const std::string& kind) {
   const std::string id = new_swarm_id();
   const std::string now = time_text(wall_now());
   const auto set =
-      lasting_client(request).set_secret(native_secret_name(kind, id), Bytes(*data)).get();
+      lasting_client(request).secret_api().set(native_secret_name(kind, id), Bytes(*data)).get();
   if (!set) return set.error();
   const auto stored = store_object(
       request, {kind,
@@ -73,7 +73,7 @@ Result<Reply> create_secret(Request& request, const std::string& kind) {
                 {{"ID", id}, {"CreatedAt", now}, {"UpdatedAt", now}, {"Spec", *spec}}});
   if (stored) return json_reply({{"ID", id}}, 201);
   if (stored.error().outcome == Outcome::not_applied)
-    static_cast<void>(lasting_client(request).remove_secret(set->name).get());
+    static_cast<void>(lasting_client(request).secret_api().remove(set->name).get());
   return stored.error();
 }
 
@@ -93,7 +93,7 @@ Result<Reply> update_secret(Request& request, const std::string& kind) {
   // and a checksum would let viewers guess it, so the value is replaced.
   if (kind == "secret" && !data->empty()) {
     const auto set =
-        request.client.set_secret(native_secret_name(kind, object->id), Bytes(*data)).get();
+        request.client.secret_api().set(native_secret_name(kind, object->id), Bytes(*data)).get();
     if (!set) return set.error();
   }
   object->json["Spec"]["Labels"] = json_at(*spec, "Labels");
@@ -107,7 +107,7 @@ Result<Reply> delete_secret(Request& request, const std::string& kind) {
   if (!object) return object.error();
   if (const auto unused = check_unused(find_object_users(request), *object); !unused)
     return unused.error();
-  auto done = request.client.remove_secret(native_secret_name(kind, object->id)).get();
+  auto done = request.client.secret_api().remove(native_secret_name(kind, object->id)).get();
   if (done || done.error().code == Errc::not_found) done = erase_object(request, *object);
   if (!done) return done.error();
   return empty_reply();

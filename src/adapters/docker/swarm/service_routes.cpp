@@ -20,7 +20,7 @@ Result<Json> service_status_json(const Scope& scope, const SwarmService& service
                 {"DesiredTasks", service.native.instances},
                 {"CompletedTasks", 0}};
   }
-  const auto job = scope.client.job(service.job).get();
+  const auto job = scope.client.job_api().get(service.job).get();
   if (!job && job.error().code != Errc::not_found) return job.error();
   const JobCount counts = job ? job->counts : JobCount();
   const bool is_job = service.object.contains("JobStatus");
@@ -36,7 +36,7 @@ Result<Labels> addresses_of_services(const Scope& scope, const std::vector<Insta
   Labels of_services;
   if (instances.empty()) return of_services;
   const auto tasks =
-      scope.client.tasks({.job = only, .open_only = true, .allow_missing = true}).get();
+      scope.client.task_api().list({.job = only, .open_only = true, .allow_missing = true}).get();
   if (!tasks) return tasks.error();
   Labels of_tasks;
   for (const TaskInfo& task : *tasks) of_tasks[task.id] = task.address;
@@ -66,7 +66,7 @@ Result<Reply> get_services(Request& request) {
   const auto services = list_services(request);
   if (!services) return services.error();
   const bool has_status = query_flag(request.query, "status");
-  const auto instances = request.client.instances().get();
+  const auto instances = request.client.service_api().list_instances().get();
   if (!instances) return instances.error();
   const auto addresses = addresses_of_services(request, *instances, "");
   if (!addresses) return addresses.error();
@@ -90,7 +90,8 @@ Result<Reply> get_services(Request& request) {
 Result<Reply> inspect_service(Request& request) {
   const auto service = find_service(request, request.name);
   if (!service) return service.error();
-  const auto instances = request.client.instances({.service = service->native.name}).get();
+  const auto instances =
+      request.client.service_api().list_instances({.service = service->native.name}).get();
   if (!instances) return instances.error();
   const auto addresses = addresses_of_services(request, *instances, service->native.name);
   if (!addresses) return addresses.error();
@@ -103,13 +104,14 @@ Result<Reply> inspect_service(Request& request) {
 // Swarm frees a name at once, but a native service keeps it until its tasks have ended.
 Result<void> await_free_name(const Scope& scope, const std::string& name) {
   if (!is_object_name(name)) return {};  // The conversion reports it.
-  const auto known = scope.client.service(name).get();
+  const auto known = scope.client.service_api().get(name).get();
   if (!known) return known.error().code == Errc::not_found ? Result<void>() : known.error();
   if (!known->is_stopping)
     return Error{Errc::conflict,
                  "name conflicts with an existing object: service " + name + " already exists"};
-  const auto gone =
-      scope.client.wait(Deployment{.service = known->name, .goal = DeploymentGoal::removal}).get();
+  const auto gone = scope.client.service_api()
+                        .wait(Deployment{.service = known->name, .goal = DeploymentGoal::removal})
+                        .get();
   return gone ? Result<void>() : gone.error();
 }
 

@@ -43,7 +43,7 @@ Result<std::vector<NetworkAttachment>> resolve_references(const Scope& scope, Js
 // Such a service may have a volume of one name on several agents, among which no group can choose.
 Result<bool> has_ungrouped_volumes(const Scope& scope, const SwarmService& service) {
   if (service.native.name.empty()) return false;
-  const auto spec = scope.client.service_spec(service.native.name).get();
+  const auto spec = scope.client.service_api().spec(service.native.name).get();
   if (!spec) return spec.error();
   const TaskSettings& settings = spec->stages.front().settings;
   return settings.colocate.empty() &&
@@ -97,9 +97,9 @@ Json next_note(const SwarmService& before, const Json& spec, ServiceChange chang
 Result<Deployment> deploy_unless_changed(const Client& client, const JobSpec& job,
                                          const SwarmService& before) {
   for (std::uint64_t revision = before.native.revision;;) {
-    auto deployed = client.deploy(job, {.expected_revision = revision}).get();
+    auto deployed = client.service_api().deploy(job, {.expected_revision = revision}).get();
     if (deployed || deployed.error().code != Errc::conflict || revision == 0) return deployed;
-    auto native = client.service(job.name).get();
+    auto native = client.service_api().get(job.name).get();
     if (!native) return native.error();
     if (std::exchange(revision, native->revision) == native->revision) return deployed;
     const auto now = swarm_service_of(*std::move(native));
@@ -110,9 +110,9 @@ Result<Deployment> deploy_unless_changed(const Client& client, const JobSpec& jo
 
 Result<void> stop_batch(const Client& client, const SwarmService& service) {
   if (!service.is_batch) return {};
-  const auto stopped = client.stop_job(service.job).get();
+  const auto stopped = client.job_api().stop(service.job).get();
   if (!stopped) return stopped.error().code == Errc::not_found ? Result<void>() : stopped.error();
-  const auto ended = client.wait(*stopped).get();
+  const auto ended = client.job_api().wait(*stopped).get();
   return ended ? Result<void>() : ended.error();
 }
 
@@ -141,12 +141,13 @@ Result<Deployment> deploy_batch(const Client& client, JobSpec batch, Json note,
     return stopped.error();
   auto deployed = deploy_unless_changed(client, holder, before);
   if (!deployed || !has_tasks || continues) return deployed;
-  static_cast<void>(client.wait(*deployed).get());  // Earlier instances may still have its ports.
-  const auto submitted = client.submit(std::move(batch)).get();
+  static_cast<void>(
+      client.service_api().wait(*deployed).get());  // Earlier instances may still have its ports.
+  const auto submitted = client.job_api().submit(std::move(batch)).get();
   if (submitted) return deployed;
   if (context.change == ServiceChange::creation &&
       submitted.error().outcome == Outcome::not_applied)
-    static_cast<void>(client.remove_service(holder.name).get());
+    static_cast<void>(client.service_api().remove(holder.name).get());
   return submitted.error();
 }
 
@@ -163,7 +164,7 @@ void announce_service(const Scope& scope, const char* action, const SwarmService
 }  // namespace
 
 Result<std::vector<SwarmService>> list_services(const Scope& scope) {
-  auto all = scope.client.services().get();
+  auto all = scope.client.service_api().list().get();
   if (!all) return all.error();
   std::vector<SwarmService> services;
   for (ServiceInfo& native : *all) {
@@ -185,7 +186,7 @@ Result<std::vector<std::string>> apply_service(const Scope& scope, const SwarmSe
       service_mode(spec).starts_with("Global") ||
       marathon::printed(json_at(spec["TaskTemplate"], "Placement")).find("node.role") !=
           std::string::npos;
-  auto agents = needs_agents ? scope.client.agents().get() : std::vector<AgentInfo>();
+  auto agents = needs_agents ? scope.client.agent_api().list().get() : std::vector<AgentInfo>();
   if (!agents) return agents.error();
   const ServiceContext context{before.id, change, *std::move(networks), *std::move(agents)};
   auto converted = convert_service(spec, context);
@@ -228,7 +229,7 @@ Result<std::vector<std::string>> apply_service(const Scope& scope, const SwarmSe
 
 Result<void> remove_service(const Scope& scope, const SwarmService& service) {
   if (auto stopped = stop_batch(scope.client, service); !stopped) return stopped;
-  if (const auto removed = scope.client.remove_service(service.native.name).get(); !removed)
+  if (const auto removed = scope.client.service_api().remove(service.native.name).get(); !removed)
     return removed.error();
   announce_service(scope, "remove", service);
   return {};

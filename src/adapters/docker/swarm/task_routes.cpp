@@ -46,12 +46,12 @@ Json attachments_json(const std::vector<std::string>& ids, const std::string& ad
 Result<std::vector<TaskInfo>> all_tasks_of(const Scope& scope,
                                            const std::vector<SwarmService>& services) {
   if (services.size() > 1) {
-    auto of_project = scope.client.tasks().get();
+    auto of_project = scope.client.task_api().list().get();
     if (of_project || of_project.error().code != Errc::truncated) return of_project;
   }
   std::vector<TaskInfo> all;
   for (const SwarmService& service : services) {
-    auto its = scope.client.tasks({.job = service.native.name}).get();
+    auto its = scope.client.task_api().list({.job = service.native.name}).get();
     if (!its) return its;
     std::ranges::move(*its, std::back_inserter(all));
   }
@@ -68,7 +68,7 @@ Result<std::vector<SwarmTask>> list_swarm_tasks(const Scope& scope,
   auto all = all_tasks_of(scope, services);
   if (!all) return all.error();
   // This list is the later one, so a running task that it lacks is being stopped.
-  const auto instances = scope.client.instances({.service = only}).get();
+  const auto instances = scope.client.service_api().list_instances({.service = only}).get();
   if (!instances) return instances.error();
   const auto networks = list_networks(scope);
   if (!networks) return networks.error();
@@ -176,7 +176,7 @@ class ServiceLogWriter {
   // Returns an empty text for a task that clients cannot look up, such as one of an earlier service
   // with the same name.
   std::string details_of(const std::string& id) {
-    const auto task = request_.client.task(id).get();
+    const auto task = request_.client.task_api().get(id).get();
     if (!task) return "";
     if (!is_job_of(service_, task->info.job)) {
       if (auto updated = find_service(request_, service_.id)) service_ = *std::move(updated);
@@ -208,7 +208,7 @@ Result<Reply> relay_service_logs(Request& request, const SwarmService& service,
   ServiceLogWriter writer(request, service);
   std::set<std::pair<std::string, bool>> begun;
   bool has_hole = false;
-  for (auto logs = request.client.logs(source, *options);;) {
+  for (auto logs = request.client.task_api().logs(source, *options);;) {
     const auto event = logs.next().get();
     if (event && *event) {
       const std::pair stream((*event)->task, (*event)->standard_error);

@@ -11,11 +11,12 @@ namespace {
 Result<Json> describe_cluster(const Call& call, const std::string& name) {
   const auto cluster = open_cluster(call, name);
   if (!cluster) return cluster.error();
-  const auto agents = call.client.agents().get();
+  const auto agents = call.client.agent_api().list().get();
   if (!agents) return agents.error();
-  const auto tasks = cluster->client.tasks({.open_only = true, .allow_missing = true}).get();
+  const auto tasks =
+      cluster->client.task_api().list({.open_only = true, .allow_missing = true}).get();
   if (!tasks) return tasks.error();
-  const auto active = cluster->client.search_jobs({.states = {"active"}}).get();
+  const auto active = cluster->client.job_api().search({.states = {"active"}}).get();
   if (!active) return active.error();
   const auto running = std::ranges::count(*tasks, TaskState::running, &TaskInfo::state);
   // Only the jobs count all waiting tasks.
@@ -55,7 +56,8 @@ Result<Json> create_cluster(const Call& call) {
   auto cluster = describe_cluster(call, name);
   if (!cluster) {
     const auto created =
-        call.client.create_project(label_of(name), {.notes = {{ecs_note, marathon::printed(note)}}})
+        call.client.project_api()
+            .create(label_of(name), {.notes = {{ecs_note, marathon::printed(note)}}})
             .get();
     cluster = describe_cluster(call, name);
     if (!cluster) return created ? cluster.error() : created.error();
@@ -68,7 +70,7 @@ Result<Json> delete_cluster(const Call& call) {
   if (!cluster) return cluster.error();
   if (auto valid = call.validate(); !valid) return valid.error();
   const ProjectInfo& project = cluster->project;
-  const auto services = cluster->client.services().get();
+  const auto services = cluster->client.service_api().list().get();
   if (!services) return services.error();
   if (project.schedules > 0 || !std::ranges::all_of(*services, &ServiceInfo::is_stopping))
     return fault("ClusterContainsServicesException",
@@ -90,9 +92,9 @@ Result<Json> delete_cluster(const Call& call) {
         "projects remove`");
   auto last = describe_cluster(call, cluster->name);
   if (!last) return last;
-  if (auto removed =
-          call.client.remove_project(project.name, {}, {.expected_revision = project.revision})
-              .get();
+  if (auto removed = call.client.project_api()
+                         .remove(project.name, {}, {.expected_revision = project.revision})
+                         .get();
       !removed)
     return removed.error();
   (*last)["status"] = "INACTIVE";
@@ -120,7 +122,7 @@ Result<Json> describe_clusters(const Call& call) {
 }
 
 Result<Json> list_clusters(const Call& call) {
-  const auto projects = call.client.projects().get();
+  const auto projects = call.client.project_api().list().get();
   if (!projects) return projects.error();
   std::map<std::string, Json> arns;
   for (const ProjectInfo& project : *projects) {

@@ -27,10 +27,10 @@ std::string account_number(const std::string& project) {
 // Returns the shared account if the caller may use it, and else that of the oldest suitable grant.
 Result<Account> account_of_caller(const Call& call) {
   for (const Right right : {Right::run, Right::view}) {
-    const auto everywhere = call.client.check_permission(std::string(to_string(right))).get();
+    const auto everywhere = call.client.access_api().check(std::string(to_string(right))).get();
     if (!everywhere) return everywhere.error();
     if (everywhere->is_allowed) return Account();
-    auto grants = call.client.grants().get();
+    auto grants = call.client.access_api().list_grants().get();
     if (!grants) return grants.error();
     std::ranges::stable_sort(*grants, {}, &GrantRecord::set_at);
     for (const GrantRecord& grant : *grants) {
@@ -61,7 +61,7 @@ Result<std::shared_ptr<hosting::Records>> open_account(const Call& call, const s
     if (!account) return account.error();
     return call.exchange.records_of(account->project);
   }
-  const auto projects = call.client.projects().get();
+  const auto projects = call.client.project_api().list().get();
   if (!projects) return projects.error();
   for (const ProjectInfo& project : *projects) {
     if (account_number(project.name) == arn[4]) return call.exchange.records_of(project.name);
@@ -137,11 +137,10 @@ Result<Json> register_task_definition(const Call& call) {
   if (!account) return account.error();
   auto records = call.exchange.records_of(account->project);
   if (!records && !account->role.empty()) {
-    const auto created =
-        call.client
-            .create_project(account->project,
-                            {.role = account->role, .notes = {{definitions_note, "true"}}})
-            .get();
+    const auto created = call.client.project_api()
+                             .create(account->project,
+                                     {.role = account->role, .notes = {{definitions_note, "true"}}})
+                             .get();
     if (!created && created.error().code != Errc::already_exists) return created.error();
     records = call.exchange.records_of(account->project);
   }

@@ -21,7 +21,7 @@ Result<Json> change_attributes(const Call& call, bool is_removal) {
   });
   if (auto valid = call.validate(); !valid) return valid.error();
   for (const auto& [agent, change] : changes) {
-    const auto done = call.client.label_agent(agent, change).get();
+    const auto done = call.client.agent_api().label(agent, change).get();
     if (!done)
       return done.error().code == Errc::not_found
                  ? fault("TargetNotFoundException", done.error().context)
@@ -34,7 +34,7 @@ Result<Json> change_attributes(const Call& call, bool is_removal) {
 
 Result<Json> describe_instance(const EcsCluster& cluster, const std::string& id) {
   if (!rules::is_id(id)) return Error{Errc::not_found, "no container instance " + id};
-  const auto agent = cluster.client.agent(id).get();
+  const auto agent = cluster.client.agent_api().get(id).get();
   if (!agent) return agent.error();
   const auto record = load(*cluster.records, "container-instance/" + id);
   if (!record) return record.error();
@@ -50,7 +50,7 @@ Result<Json> describe_container_instances(const Call& call) {
 Result<Json> list_container_instances(const Call& call) {
   const auto cluster = open_cluster(call);
   if (!cluster) return cluster.error();
-  auto agents = call.client.agents().get();
+  auto agents = call.client.agent_api().list().get();
   if (!agents) return agents.error();
   if (const std::string filter = call.in.text("filter"); !filter.empty()) {
     const auto conditions = parse_expression(filter);
@@ -85,8 +85,8 @@ Result<Json> update_container_instances_state(const Call& call) {
   if (auto valid = call.validate(); !valid) return valid.error();
   for (const std::string& name : names) {
     const std::string id = last_part(name);
-    const auto done = status == "ACTIVE" ? call.client.activate_agent(id, call.once(id)).get()
-                                         : call.client.drain_agent(id, call.once(id)).get();
+    const auto done = status == "ACTIVE" ? call.client.agent_api().activate(id, call.once(id)).get()
+                                         : call.client.agent_api().drain(id, call.once(id)).get();
     if (!done && done.error().code != Errc::not_found) return done.error();
   }
   return describe_container_instances(call);
@@ -101,7 +101,7 @@ Result<Json> list_attributes(const Call& call) {
   const std::string wanted_value = call.in.text("attributeValue");
   if (wanted_name.empty() && !wanted_value.empty())
     return invalid("attributeValue needs an attributeName");
-  const auto agents = call.client.agents().get();
+  const auto agents = call.client.agent_api().list().get();
   if (!agents) return agents.error();
   std::map<std::string, Json> found;
   for (const AgentInfo& agent : *agents) {

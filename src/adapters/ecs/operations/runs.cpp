@@ -22,13 +22,13 @@ constexpr std::chrono::milliseconds poll_interval{100};
 Result<Json> check_capacity(const EcsCluster& cluster, const JobSpec& job,
                             const std::string& agent) {
   for (int polls = 0;; ++polls) {
-    const auto plan = cluster.client.plan(job).get();
+    const auto plan = cluster.client.job_api().plan(job).get();
     if (!plan) return plan.error();
     const auto wait = std::ranges::find_if(plan->steps, [&](const PlannedStep& step) {
       return step.action == "wait" && unqualified_name(step.job).starts_with(job.name);
     });
     if (wait == plan->steps.end()) return Json();
-    auto agents = cluster.client.agents().get();
+    auto agents = cluster.client.agent_api().list().get();
     if (!agents) return agents.error();
     std::erase_if(*agents,
                   [&](const AgentInfo& one) { return !agent.empty() && one.id.value() != agent; });
@@ -123,10 +123,10 @@ class TaskRun {
         task["choice"] = choice;
         if (auto saved = save(*cluster_.records, record_, call_.now); !saved) return saved.error();
       }
-      const auto submitted = cluster_.client.submit(launch.job).get();
+      const auto submitted = cluster_.client.job_api().submit(launch.job).get();
       if (submitted) return Json();
       if (submitted.error().code != Errc::already_exists) return submitted.error();
-      const auto earlier = cluster_.client.job(job_of_task(id)).get();
+      const auto earlier = cluster_.client.job_api().get(job_of_task(id)).get();
       if (earlier) return Json();
       if (earlier.error().code != Errc::not_found) return earlier.error();
       if (choice >= port_choices_max)

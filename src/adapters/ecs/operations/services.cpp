@@ -39,7 +39,7 @@ Json default_parameters(bool is_daemon) {
 Result<ServiceInfo> find_service(const EcsCluster& cluster, const std::string& name) {
   const Error unknown{Errc::not_found, "Service not found."};
   if (!is_ecs_name(name)) return unknown;
-  auto service = cluster.client.service(name).get();
+  auto service = cluster.client.service_api().get(name).get();
   if (service && primary_version(*service) == nullptr) return unknown;
   return service;
 }
@@ -59,7 +59,8 @@ Result<Stored> record_of_service(const EcsCluster& cluster, const Json& service)
 }
 
 Result<Json> events_of(const EcsCluster& cluster, const std::string& name, const Json& service) {
-  const auto history = cluster.client.event_history({.service = name, .limit = 100}).get();
+  const auto history =
+      cluster.client.monitoring_api().event_history({.service = name, .limit = 100}).get();
   if (!history) return history.error();
   Json events = Json::array();
   for (const RecordedEvent& event : history->events) {
@@ -78,13 +79,13 @@ Result<Json> events_of(const EcsCluster& cluster, const std::string& name, const
 void add_placement_event(const EcsCluster& cluster, const ServiceInfo& service, Json& json) {
   if (service.is_stopping || json["pendingCount"] == 0) return;
   const ServiceVersion& version = *primary_version(service);
-  const auto job = cluster.client.job(version.job, {.tasks = true}).get();
+  const auto job = cluster.client.job_api().get(version.job, {.tasks = true}).get();
   const auto is_unplaced = [](const JobTaskInfo& one) {
     return one.state == JobTaskState::waiting && one.failures == 0 && one.retired_at == WallTime();
   };
   if (!job || job->stages.empty() || std::ranges::none_of(job->stages.front().tasks, is_unplaced))
     return;
-  const auto why = cluster.client.why(version.job).get();
+  const auto why = cluster.client.job_api().why(version.job).get();
   if (!why || why->changes.empty()) return;  // It waits only for the scheduler.
   const Json event = {
       {"id", deployment_id(version) + "/unplaced"},
@@ -97,7 +98,7 @@ void add_placement_event(const EcsCluster& cluster, const ServiceInfo& service, 
 
 // True if the service must leave the agent of its volumes to get a second set of host ports.
 bool must_spread(const EcsCluster& cluster, const std::string& name) {
-  const auto job = cluster.client.service_spec(name).get();
+  const auto job = cluster.client.service_api().spec(name).get();
   if (!job) return false;
   const StageSpec& stage = job->stages.front();
   return !stage.settings.colocate.empty() && stage.settings.network.mode == NetworkMode::host &&
@@ -139,7 +140,8 @@ Result<void> deploy_parameters(const Call& call, const EcsCluster& cluster, Json
   if (note.contains("forced"))
     launch.job.stages.front().command.environment["ECS_DEPLOYMENT"] = text_in(note, "forced");
   launch.job.service_settings.notes[ecs_note] = marathon::printed(note);
-  const auto deployed = cluster.client.deploy(launch.job, {.expected_revision = revision}).get();
+  const auto deployed =
+      cluster.client.service_api().deploy(launch.job, {.expected_revision = revision}).get();
   return deployed ? Result<void>() : deployed.error();
 }
 
@@ -189,7 +191,7 @@ Result<Json> create_service(const Call& call) {
   if (auto valid = check_findings(call.in.findings()); !valid) return valid.error();
   if (!call.in.has("desiredCount") && call.in.text("schedulingStrategy") != "DAEMON")
     return invalid("DesiredCount is missing.");
-  const auto known = cluster->client.service(name).get();
+  const auto known = cluster->client.service_api().get(name).get();
   if (known) {
     if (known->is_stopping) return invalid("Unable to Start a service that is still Draining.");
     const ServiceVersion* version = primary_version(*known);
@@ -230,7 +232,8 @@ Result<Json> update_service(const Call& call) {
     if (auto deployed = deploy_parameters(call, *cluster, note, service->revision); !deployed)
       return deployed.error();
   } else if (count != service->instances) {
-    if (auto scaled = cluster->client.scale(name, count, call.once(name)).get(); !scaled)
+    if (auto scaled = cluster->client.service_api().scale(name, count, call.once(name)).get();
+        !scaled)
       return scaled.error();
   }
   return service_response(*cluster, name);
@@ -260,7 +263,7 @@ Result<Json> delete_service(const Call& call) {
   for (const ServiceVersion& version : service->versions)
     record->value["versions"][version.job] = task_of_version(version);
   if (auto saved = save(*cluster->records, *record, call.now); !saved) return saved.error();
-  if (auto removed = cluster->client.remove_service(name, call.once(name)).get(); !removed)
+  if (auto removed = cluster->client.service_api().remove(name, call.once(name)).get(); !removed)
     return removed.error();
   return Json{{"service", last}};
 }
@@ -268,7 +271,7 @@ Result<Json> delete_service(const Call& call) {
 Result<Json> list_services(const Call& call) {
   const auto cluster = open_cluster(call);
   if (!cluster) return cluster.error();
-  const auto services = cluster->client.services().get();
+  const auto services = cluster->client.service_api().list().get();
   if (!services) return services.error();
   const std::string type =
       read_choice(call.in, "launchType", "EC2 FARGATE EXTERNAL MANAGED_INSTANCES");

@@ -28,9 +28,9 @@ Tagged tagged_project(const Call& call, const ProjectInfo& project) {
             Json note = note_in(project.notes);
             note["tags"] = list;
             const auto done =
-                call.client
-                    .change_project(project.name, {.notes = {{ecs_note, marathon::printed(note)}}},
-                                    {.expected_revision = project.revision})
+                call.client.project_api()
+                    .change(project.name, {.notes = {{ecs_note, marathon::printed(note)}}},
+                            {.expected_revision = project.revision})
                     .get();
             return done ? Result<void>() : done.error();
           }};

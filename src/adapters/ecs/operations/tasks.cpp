@@ -24,7 +24,7 @@ Result<FoundTask> find_standalone_task(const EcsCluster& cluster, const std::str
   if (!run) return run.error();
   FoundTask task{.fixed = object_in(field(run->value, "tasks"), id)};
   if (task.fixed.empty()) return unknown_task();
-  const auto job = cluster.client.job(job_of_task(id)).get();
+  const auto job = cluster.client.job_api().get(job_of_task(id)).get();
   if (!job) return job.error();
   if (job->stages.empty() || job->stages.front().tasks.empty()) return unknown_task();
   const JobTaskInfo& only = job->stages.front().tasks.front();
@@ -36,7 +36,7 @@ Result<FoundTask> find_standalone_task(const EcsCluster& cluster, const std::str
                            .launched_at = job->submitted_at,
                            .updated_at = job->ended_at};
   if (only.task.empty()) return task;
-  const auto launched = cluster.client.task(only.task).get();
+  const auto launched = cluster.client.task_api().get(only.task).get();
   if (!launched && launched.error().code != Errc::not_found) return launched.error();
   if (launched && (has_ended || launched->info.state != TaskState::dropped))
     task.description = *launched;
@@ -56,7 +56,7 @@ Json task_of_service(const ServiceInfo& service, const ServiceVersion& version) 
 // Returns the tasks that a service no longer wants. They run until their stop delay has passed.
 Result<std::set<std::string>> retired_tasks(const EcsCluster& cluster, const std::string& version) {
   std::set<std::string> retired;
-  const auto job = cluster.client.job(version, {.tasks = true}).get();
+  const auto job = cluster.client.job_api().get(version, {.tasks = true}).get();
   if (!job && job.error().code != Errc::not_found) return job.error();
   if (!job || job->stages.empty()) return retired;
   for (const JobTaskInfo& one : job->stages.front().tasks) {
@@ -67,10 +67,10 @@ Result<std::set<std::string>> retired_tasks(const EcsCluster& cluster, const std
 
 Result<FoundTask> find_service_task(const EcsCluster& cluster, const std::string& id) {
   if (split(id, ".").size() != 5) return unknown_task();
-  const auto task = cluster.client.task(id).get();
+  const auto task = cluster.client.task_api().get(id).get();
   if (!task) return task.error();
   const std::string name = id.substr(0, id.find('.'));
-  const auto service = cluster.client.service(name).get();
+  const auto service = cluster.client.service_api().get(name).get();
   if (service) {
     const auto version = std::ranges::find(service->versions, task->info.job, &ServiceVersion::job);
     if (version != service->versions.end() && version->settings.notes.contains(ecs_note))
@@ -102,7 +102,7 @@ Result<std::map<std::string, Json>> tasks_by_job(const EcsCluster& cluster) {
         jobs[version.key()] = version.value();
     }
   }
-  const auto services = cluster.client.services().get();
+  const auto services = cluster.client.service_api().list().get();
   if (!services) return services.error();
   for (const ServiceInfo& service : *services) {
     for (const ServiceVersion& version : service.versions) {
@@ -118,15 +118,15 @@ Result<std::map<std::string, Json>> tasks_by_job(const EcsCluster& cluster) {
 Result<std::vector<TaskInfo>> tasks_of_jobs(const EcsCluster& cluster,
                                             const std::map<std::string, Json>& jobs,
                                             bool open_only) {
-  auto tasks = cluster.client.tasks({.open_only = open_only}).get();
+  auto tasks = cluster.client.task_api().list({.open_only = open_only}).get();
   if (tasks || tasks.error().code != Errc::truncated) return tasks;
-  tasks = cluster.client.tasks({.open_only = open_only, .allow_missing = true}).get();
+  tasks = cluster.client.task_api().list({.open_only = open_only, .allow_missing = true}).get();
   if (!tasks) return tasks;
   std::set<std::string> listed;
   for (const TaskInfo& task : *tasks) listed.insert(task.job);
   for (const auto& [job, fixed] : jobs) {
     if (!fixed.contains("id") || listed.contains(job)) continue;
-    const auto its = cluster.client.tasks({.job = job, .open_only = true}).get();
+    const auto its = cluster.client.task_api().list({.job = job, .open_only = true}).get();
     if (!its && its.error().code != Errc::not_found) return its;
     if (its) tasks->insert(tasks->end(), its->begin(), its->end());
   }
@@ -166,9 +166,9 @@ Result<Json> stop_task(const Call& call) {
     return task.error().code == Errc::not_found ? invalid(unknown_task().context) : task.error();
   if ((*task)["lastStatus"] == "STOPPED") return Json{{"task", *task}};
   if (is_standalone(id)) {
-    if (auto stopped = cluster->client.stop_job(job_of_task(id)).get(); !stopped)
+    if (auto stopped = cluster->client.job_api().stop(job_of_task(id)).get(); !stopped)
       return stopped.error();
-  } else if (auto killed = cluster->client.kill_task(id).get(); !killed) {
+  } else if (auto killed = cluster->client.task_api().kill(id).get(); !killed) {
     return killed.error();
   }
   auto changes = load(*cluster->records, "task/" + id);

@@ -12,8 +12,8 @@ void call_change(const Client& client, WebChange change,
                  std::function<void(Result<std::string>)> done) {
   if (change.method == "plan") {
     const PlanOptions options = *record_from_json<PlanOptions>(change.arguments);
-    auto plan = change.job ? client.plan(*std::move(change.job), options)
-                           : client.plan_drain(options.drain);
+    auto plan = change.job ? client.job_api().plan(*std::move(change.job), options)
+                           : client.agent_api().plan_drain(options.drain);
     return plan.then([done](Result<ChangePlan> result) {
       done(result ? answer_json(*std::move(result)) : result.error());
     });
@@ -31,10 +31,11 @@ void call_change(const Client& client, WebChange change,
   };
   JobSpec job = *std::move(change.job);
   if (change.method == "submit")
-    return client.submit(std::move(job), change.options).then(on_record);
+    return client.job_api().submit(std::move(job), change.options).then(on_record);
   if (change.method == "deploy")
-    return client.deploy(std::move(job), change.options).then(on_record);
-  client.set_schedule(std::move(job), change.options)
+    return client.service_api().deploy(std::move(job), change.options).then(on_record);
+  client.schedule_api()
+      .set(std::move(job), change.options)
       .then([on_record](Result<ScheduleInfo> stored) {
         if (stored) stored->spec = {};  // It may be large, and no response has it.
         on_record(stored);
