@@ -524,7 +524,7 @@ func TestAProgramThatIsNoMemberUsesTheKeysOfThoseThatAre(t *testing.T) {
 	lock, err := client.Lock(ctx, "l", LockOptions{})
 	check(t, err)
 	check(t, lock.Release(ctx))
-	if _, err := client.MonitoringAPI().Status(); !errors.Is(err, ErrUnsupported) {
+	if _, err := client.Status(); !errors.Is(err, ErrUnsupported) {
 		t.Fatalf("a client's log: %v", err)
 	}
 	if _, err := runtime.ConnectRegistry(); !errors.Is(err, ErrInvalidArgument) {
