@@ -325,8 +325,7 @@ struct MasterDriver::Impl {
   // No member is asked, because the log refuses those that cannot read this format.
   void raise_format() {
     const ClusterState& state = registry.state();
-    if (state.format() == registry::format_first && host.now() < agreement_ends)
-      return again->set(agreement_ends);
+    if (state.is_new() && host.now() < agreement_ends) return again->set(agreement_ends);
     logger.info("raises the state's format", "to", registry::format_oldest_served);
     // In the oldest formats, the first `BeginTerm` has not noticed that a backup was restored.
     const BeginTerm second{

@@ -156,10 +156,10 @@ struct GetInstances {
   std::string cursor{};    // Comes from the last response. The next is sent after a change ...
   Duration wait{};         // ... or after this time.
   bool addressed = false;  // Only instances with a `service_port`.
-  bool exposed = false;    // Only services that people outside the cluster reach.
+  bool exposed = false;    // Only routes with `targets` for people outside, and no rows.
   // With `addressed`: the response may have only what has changed since the cursor.
   bool changes = false;
-  bool routes = false;  // Set with `exposed`, which yields routes with `targets`, and no rows.
+  bool routes = false;  // Only for 1.1.0: its masters need this with `exposed`. Delete it.
   // With `changes`: only what this agent needs, as a DiscoveryUpdate (discovery_messages.hpp).
   std::string agent{};
   std::string known{};  // The digests of what the agent has.

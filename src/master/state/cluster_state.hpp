@@ -137,10 +137,14 @@ class ClusterState {
   ClusterUid cluster() const { return cluster_; }  // Set by the first term; 0 before.
   // The format that all masters can read (format.hpp); newer commands must not be proposed.
   std::uint32_t format() const { return format_; }
+  // False once a leader has served anybody. Clusters of the first release have the first format
+  // too.
+  bool is_new() const {
+    return format_ == registry::format_first && agents().empty() && frameworks().empty();
+  }
   // Returns the command with which a leader raises this state to `format_oldest_served`.
   RaiseFormat raise_to_served() const {
-    return {.format = registry::format_oldest_served,
-            .by = format_ == registry::format_first ? by_new_cluster : "1.1.0"};
+    return {.format = registry::format_oldest_served, .by = is_new() ? by_new_cluster : "1.1.0"};
   }
   // True if an earlier release has run this cluster, and format 13 has not begun. That format then
   // keeps the permissions that the cluster had. A new cluster only passes through format 12.

@@ -90,17 +90,28 @@ TEST_CASE("a format that this program does not read is refused, with the version
   CHECK_THAT(part.error().context, Contains("start version 9.9"));
 }
 
-TEST_CASE("only a cluster that an earlier release has run keeps its permissions",
-          "[registry][format]") {
+TEST_CASE("a cluster that an earlier release has run keeps its permissions", "[registry][format]") {
   const std::uint32_t earlier = GENERATE(4U, 11U, 12U);
-  test::World world;
+  test::World world;  // It has an agent and a framework.
   world.apply(raise(earlier));
 
   world.apply(world.state.raise_to_served());
   CHECK(world.state.format() == 12);
   world.apply(raise(13));
 
-  CHECK(world.state.documents().contains(earlier_owners_document) == (earlier != 4));
+  CHECK(world.state.documents().contains(earlier_owners_document));
+}
+
+TEST_CASE("a new cluster gets no earlier owners by passing through format 12",
+          "[registry][format]") {
+  ClusterState state;
+
+  state.apply(Position(1), state.raise_to_served());
+  CHECK(state.format() == 12);
+  state.apply(Position(2), raise(13));
+
+  CHECK(state.format() == 13);
+  CHECK_FALSE(state.documents().contains(earlier_owners_document));
 }
 
 TEST_CASE("a drain has no deadline and cannot be cancelled before format 11",
