@@ -23,6 +23,19 @@ relay::HubLimits relay_limits_with_shares(operators::Service& service) {
   return limits;
 }
 
+relay::ClientForwarding client_forwarding(master::MasterDriver& master,
+                                          operators::Service& service) {
+  const auto take_share = [&service](const Caller& caller) -> Result<std::shared_ptr<void>> {
+    const auto share = service.take_share(caller, {.limit = registry::SharedLimit::connections});
+    if (!share) return share.error();
+    return std::shared_ptr<void>(*share);
+  };
+  return {.admin = &service.admin_lane(),
+          .is_present_master =
+              [&master](const Caller& sender) { return master.identify(sender).has_value(); },
+          .take_share = take_share};
+}
+
 }  // namespace
 
 MasterRelay::MasterRelay(runtime::Host& host, runtime::ListenerId listener,
@@ -31,7 +44,8 @@ MasterRelay::MasterRelay(runtime::Host& host, runtime::ListenerId listener,
       hub_(
           host, listener,
           [this](const AgentId& agent, relay::Ticket ticket) { invite(agent, ticket); },
-          relay_limits_with_shares(service), [&master] { return master.leader(); }) {
+          relay_limits_with_shares(service), [&master] { return master.leader(); },
+          client_forwarding(master, service)) {
   master_.on_leading(lifeline_.guard([this, &host](bool) { leading_since_ = host.now(); }));
 }
 

@@ -31,6 +31,12 @@ struct LeaderFinderOptions {
   bool starts_anywhere = false;   // True: the first candidate is chosen at random.
 };
 
+// A follower through which the leader can be reached.
+struct Detour {
+  Endpoint leader;
+  Endpoint follower;
+};
+
 class LeaderFinder {
  public:
   LeaderFinder(LeaderFinderOptions, std::uint64_t seed);
@@ -57,6 +63,15 @@ class LeaderFinder {
   // Does nothing if it is known, or if there are `candidates_max`.
   void add_candidate(const Endpoint&);
 
+  // Returns the follower to dial instead of this member, if that cannot be reached directly.
+  std::optional<Endpoint> detour_to(const Endpoint& member) const {
+    return detour_ && detour_->leader == member ? std::optional(detour_->follower) : std::nullopt;
+  }
+  void set_detour(Detour detour) { detour_ = std::move(detour); }
+  void forget_detour_to(const Endpoint& member) {
+    if (detour_ && detour_->leader == member) detour_.reset();
+  }
+
   // Each attempt ends with one of these calls. The returned time is the pause before the next one.
   void on_served(const Endpoint& by);
   Duration on_redirect(const Endpoint& by, const std::optional<Endpoint>& leader);
@@ -70,6 +85,7 @@ class LeaderFinder {
   Random random_;
   std::size_t turn_ = 0;
   std::optional<Endpoint> leader_;
+  std::optional<Detour> detour_;
   std::uint32_t redirects_ = 0;  // Followed without a pause since the last one.
   std::size_t failures_ = 0;     // Since a member served.
 };

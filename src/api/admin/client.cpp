@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <map>
 #include <optional>
-#include <set>
 #include <utility>
 
+#include "api/admin/client_records.hpp"
 #include "api/admin/relay/agent_connection.hpp"
 #include "api/admin/request_policy.hpp"
 #include "api/wire/member_messages.hpp"
@@ -20,6 +20,10 @@ using runtime::SessionId;
 constexpr Duration retry_pause = std::chrono::milliseconds(100);
 // An agent that loses its home names the next one in this time, which saves its polls a search.
 constexpr Duration home_switch_max = std::chrono::milliseconds(500);
+// A direct dial has this long before a detour is tried, and detours are tried no more often.
+constexpr Duration detour_delay = std::chrono::milliseconds(500);
+// An open connection is replaced by a detour if it has not responded to a ping for this long.
+constexpr Duration detour_patience = std::chrono::seconds(2);
 
 // Returns the text of an error whose outcome is reported with that of the whole request.
 std::string problem_of(const Error& error) { return Error{error.code, error.context}.message(); }
@@ -93,14 +97,17 @@ class Client::Impl final : public runtime::SessionHandler {
   void on_open(SessionId session, const Endpoint&) override {
     Link* link = find(session);
     if (link == nullptr) return;
-    link->is_open = true;
-    note_message(*link);
-    for (auto& [id, request] : requests_) {
-      if (request.session == session) send(id, request, *link);
-    }
+    if (!link->route.is_detour) return open(*link);
+    const relay::Forward request{.leader = link->route.endpoint, .is_admin = true};
+    host_.transport().send(session, relay::encode(request));
   }
 
   void on_message(SessionId session, Bytes bytes) override {
+    if (Link* link = find(session); link != nullptr && link->route.is_detour && !link->is_open) {
+      const auto verdict = relay::decode(bytes);
+      if (verdict && std::holds_alternative<relay::Ping>(*verdict)) return open(*link);
+      return end_detour(*link);
+    }
     auto message = wire::decode_admin_message(bytes.view());
     if (!message) {
       drop(session);
@@ -121,51 +128,18 @@ class Client::Impl final : public runtime::SessionHandler {
   }
 
   void on_close(SessionId session, const Error& why) override {
-    std::erase_if(links_, [&](const auto& link) { return link.second.session == session; });
+    if (Link* link = find(session); link != nullptr && !link->is_open) {
+      if (link->route.is_detour) return end_detour(*link);
+      if (is_transient(why.code) && why.code != Errc::overloaded) await_detour(*link, why);
+    }
+    forget(session);
     lose(session, why);
   }
 
  private:
-  struct Link {
-    SessionId session;
-    bool is_open = false;
-    Time heard_at{};                  // When it connected or last sent a message.
-    Time awaited_since = time_never;  // Since when a response to dialing or a ping is due.
-    std::unique_ptr<relay::AgentConnection> agent{};  // If set, `session` is its id.
-  };
-  struct Request {
-    std::optional<Endpoint> only;
-    AgentId agent;  // The one at `only`, if it is known.
-    wire::AdminBody body;
-    std::string token;
-    std::optional<wire::ChangeGuard> guard;
-    std::stop_token cancel;
-    Promise<wire::AdminBody> promise;
-    Time deadline;
-    Endpoint at;        // Where it was sent last.
-    SessionId session;  // None while it waits for its next attempt.
-    SessionId left_at;  // This one seemed to hang, and still has the request.
-    Time attempt_ends = time_never;
-    Time check_at = time_never;  // When to check whether the peer hangs.
-    Time retry_at = time_never;
-    std::string last_problem;
-    Errc last_failure = Errc::no_leader;
-    int pauses = 0;
-    std::set<Endpoint> uninformed;  // These have sent a status before they had the cluster's state.
-    bool is_extended = false;       // An attempt has been given more time.
-    bool is_at_home = false;        // Its last attempt went to the home.
-    bool skips_home = false;        // The home is tried only after another master has failed.
-    bool is_distrusted = false;     // Its last attempt has failed because of a certificate.
-    bool is_sent = false;           // To `session`, which has not answered.
-    bool may_be_applied = false;    // It was sent, and its answer was lost.
-
-    // Called when nobody waits for the answer of `session` any more.
-    void give_up_answer() { may_be_applied |= std::exchange(is_sent, false); }
-    Outcome outcome() const {
-      const bool may_be = (is_sent || may_be_applied) && !wire::is_read_only(body);
-      return may_be ? Outcome::maybe : Outcome::not_applied;
-    }
-  };
+  using Route = ClientRoute;
+  using Link = ClientLink;
+  using Request = ClientRequest;
 
   void attempt(std::uint64_t id) {
     Request& request = requests_.at(id);
@@ -187,11 +161,101 @@ class Client::Impl final : public runtime::SessionHandler {
             : host_.now() + attempt_of(request.body, request.deadline - host_.now());
     request.check_at =
         has_others ? host_.now() + silence_of(request.body, request.is_at_home) : time_never;
-    const AgentTarget to = gate_ ? AgentTarget{{}, *gate_} : AgentTarget{request.agent, request.at};
-    auto at = links_.find(to);
-    if (at == links_.end()) at = links_.emplace(to, dial(to, request.body)).first;
-    request.session = at->second.session;
-    if (at->second.is_open) send(id, request, at->second);
+    const Route to = gate_ ? Route{{}, *gate_} : Route{request.agent, request.at};
+    const Link& link = choose_link(to, request.body);
+    request.session = link.session;
+    if (link.is_open) send(id, request, link);
+  }
+
+  // The direct route is dialed even while a detour works, so that the client returns to it.
+  Link& choose_link(const Route& to, const wire::AdminBody& request) {
+    if (!links_.contains(to)) links_.emplace(to, dial(to, request));
+    Link& direct = links_.at(to);
+    if (direct.is_open && !hangs(direct, detour_patience)) {
+      finder_.forget_detour_to(to.endpoint);
+      return direct;
+    }
+    plan_detour();
+    Link* detour = alternative_to(direct);
+    return detour != nullptr && detour->is_open ? *detour : direct;
+  }
+
+  // The first route that opens takes the requests that wait for the other one.
+  void open(Link& link) {
+    link.is_open = true;
+    note_message(link);
+    const Link* other = alternative_to(link);
+    const SessionId dialing = other != nullptr && !other->is_open ? other->session : link.session;
+    if (link.route.is_detour) finder_.set_detour({link.route.endpoint, link.follower});
+    for (auto& [id, request] : requests_) {
+      if (request.session == dialing) request.session = link.session;
+      if (request.session == link.session) send(id, request, link);
+    }
+  }
+
+  Link* alternative_to(const Link& link) {
+    const auto other = links_.find({link.route.id, link.route.endpoint, !link.route.is_detour});
+    return other == links_.end() ? nullptr : &other->second;
+  }
+
+  void offer_detour(const Endpoint& follower, const Endpoint& leader) {
+    if (gate_ || follower == leader) return;
+    offer_ = {.leader = leader, .follower = follower};
+    plan_detour();
+  }
+
+  // Returns when the direct route to the leader of `offer_` counts as broken.
+  Time detour_time() const {
+    const auto found = offer_ ? links_.find({{}, offer_->leader}) : links_.end();
+    if (found == links_.end()) return time_never;
+    const Link& direct = found->second;
+    if (direct.is_in_background || direct.awaited_since == time_never) return time_never;
+    return std::max(direct.awaited_since + (direct.is_open ? detour_patience : detour_delay),
+                    next_detour_at_);
+  }
+
+  void plan_detour() {
+    if (detour_time() == time_never) return;
+    if (!detour_alarm_) {
+      detour_alarm_ = host_.make_alarm(
+          [this] { detour_time() <= host_.now() ? start_detour() : plan_detour(); });
+    }
+    detour_alarm_->set(detour_time());
+  }
+
+  void start_detour() {
+    const runtime::Detour offer = *std::exchange(offer_, std::nullopt);
+    const Route route{{}, offer.leader, true};
+    if (const auto old = links_.find(route); old != links_.end()) {
+      if (old->second.follower == offer.follower || !hangs(old->second, detour_patience)) return;
+      end_detour(old->second);
+    }
+    next_detour_at_ = host_.now() + detour_delay;
+    const SessionId session = host_.transport().dial(offer.follower, runtime::Lane::relay, *this);
+    links_.emplace(route, Link{.route = route,
+                               .session = session,
+                               .awaited_since = host_.now(),
+                               .follower = offer.follower});
+  }
+
+  // Requests for one master are not repeated, so they outlast a failed dial if a detour may open.
+  void await_detour(const Link& direct, const Error& why) {
+    if (direct.is_in_background || direct.agent) return;
+    if (offer_ && offer_->leader == direct.route.endpoint && next_detour_at_ <= host_.now())
+      start_detour();
+    Link* detour = alternative_to(direct);
+    if (detour == nullptr || detour->is_open) return;
+    detour->direct_problem = why;
+    for (auto& [id, request] : requests_) {
+      if (request.session == direct.session && request.only) request.session = detour->session;
+    }
+  }
+
+  void end_detour(const Link& detour) {
+    const SessionId session = detour.session;
+    const Error why = detour.direct_problem;
+    drop(session);
+    lose(session, why);
   }
 
   bool may_go_home(const Request& request) const {
@@ -199,12 +263,14 @@ class Client::Impl final : public runtime::SessionHandler {
            may_respond(*home_, patience_of(request.body, true));
   }
 
-  Link dial(const AgentTarget& to, const wire::AdminBody& request) {
-    Link link{.session = {}, .awaited_since = host_.now()};
+  Link dial(const Route& to, const wire::AdminBody& request) {
+    Link link{.route = to, .session = {}, .awaited_since = host_.now()};
     if (to.id) {
-      link.agent = std::make_unique<relay::AgentConnection>(agents_, to);
+      link.agent =
+          std::make_unique<relay::AgentConnection>(agents_, AgentTarget{to.id, to.endpoint});
       link.session = link.agent->id();
     } else if (is_agent_discovery(request)) {
+      link.is_in_background = true;
       link.session = host_.transport().dial_in_background(to.endpoint, runtime::Lane::admin, *this);
     } else {
       link.session = host_.transport().dial(to.endpoint, runtime::Lane::admin, *this);
@@ -308,6 +374,7 @@ class Client::Impl final : public runtime::SessionHandler {
     has_been_answered_ = true;
     if (auto* redirect = body.get_if<wire::AdminRedirect>()) {
       request.last_problem = to_string(request.at) + " does not lead";
+      if (redirect->leader) offer_detour(request.at, *redirect->leader);
       if (request.only) return retry(request, retry_pause);
       return retry(request, finder_.on_redirect(request.at, redirect->leader), !redirect->leader);
     }
@@ -322,12 +389,19 @@ class Client::Impl final : public runtime::SessionHandler {
       return finish(id, std::move(failure->error));
     }
     if (const auto* status = body.get_if<wire::MasterStatus>()) {
+      note_route(request, *status);
       if (!request.only && !gate_ && should_ask_another(request, *status))
         return retry(request, Duration::zero());
     } else if (!request.only && !request.is_at_home) {
       finder_.on_served(request.at);
     }
     finish(id, std::move(body));
+  }
+
+  void note_route(const Request& request, const wire::MasterStatus& status) {
+    const auto leader = std::ranges::find(status.members, status.leader, &wire::MasterRow::id);
+    if (leader != status.members.end() && leader->id != status.self)
+      offer_detour(request.at, leader->endpoint);
   }
 
   // Callers take the cluster's format and members from a status, which a master does not know while
@@ -388,8 +462,16 @@ class Client::Impl final : public runtime::SessionHandler {
   }
 
   void drop(SessionId session) {
-    std::erase_if(links_, [&](const auto& link) { return link.second.session == session; });
+    forget(session);
     host_.transport().close(session);
+  }
+
+  void forget(SessionId session) {
+    const Link* link = find(session);
+    if (link == nullptr) return;
+    const Route route = link->route;
+    if (route.is_detour) finder_.forget_detour_to(route.endpoint);
+    links_.erase(route);
   }
 
   Link* find(SessionId session) {
@@ -472,7 +554,10 @@ class Client::Impl final : public runtime::SessionHandler {
   const std::string token_;
   relay::ClientContext agents_{host_, finder_, *this,
                                [this](SessionId session) { return has_requests(session); }};
-  std::map<AgentTarget, Link> links_;  // Only links to agents have an id.
+  std::map<Route, Link> links_;
+  std::optional<runtime::Detour> offer_;  // A follower has named this leader. It is tried once.
+  Time next_detour_at_{};
+  std::unique_ptr<runtime::Alarm> detour_alarm_;
   std::map<std::uint64_t, Request> requests_;
   bool has_been_answered_ = false;
   bool awaits_masters_ = false;

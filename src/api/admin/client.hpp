@@ -4,6 +4,7 @@
 // `ask` finds the leader from any list of masters: it follows redirects, goes on to the next master
 // when one is silent or gone, and repeats until the deadline. The leader
 // recognizes a repeated change by its `guard`. `ask_at` sends to exactly one process, once.
+// If the leader cannot be reached directly, a follower that has named it forwards the connection.
 //
 // With a node's own socket (`gate`), every request goes to that node, which forwards it for us
 // (admin_socket.hpp). This serves tools that have no certificates.

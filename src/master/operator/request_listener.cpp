@@ -46,7 +46,11 @@ RequestListener::~RequestListener() {
 }
 
 void RequestListener::on_open(SessionId id, const Endpoint& peer) {
-  const runtime::PeerIdentity& identity = host_.transport().peer(id);
+  adopt(id, host_.transport().peer(id), peer);
+}
+
+void RequestListener::adopt(SessionId id, const runtime::PeerIdentity& identity,
+                            const Endpoint& peer) {
   const Caller caller = caller_of_session(identity, peer.host);
   const Result<registry::ShareHold> share =
       take_share_ ? take_share_(caller) : registry::ShareHold();

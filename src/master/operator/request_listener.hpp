@@ -11,6 +11,7 @@
 #include <stop_token>
 #include <string>
 
+#include "api/admin/relay/admin_lane.hpp"
 #include "master/operator/request.hpp"
 #include "master/state/share_ledger.hpp"
 #include "runtime/host.hpp"
@@ -27,7 +28,7 @@ struct ListenerLimits {
 };
 
 // Used only on the node thread.
-class RequestListener final : private runtime::SessionHandler {
+class RequestListener final : public relay::AdminLane {
  public:
   using Handler = std::function<void(Request, Reply)>;
   using TakeShare = std::function<Result<registry::ShareHold>(const Caller&)>;  // For a session.
@@ -60,6 +61,8 @@ class RequestListener final : private runtime::SessionHandler {
 
   bool accepts_anonymous() const override { return true; }
   void on_open(runtime::SessionId, const Endpoint& peer) override;
+  void adopt(runtime::SessionId, const runtime::PeerIdentity&, const Endpoint& peer) override;
+  bool has(runtime::SessionId id) const override { return sessions_.contains(id); }
   void on_message(runtime::SessionId, Bytes message) override;
   void on_close(runtime::SessionId, const Error& why) override;
   Reply reply_to(runtime::SessionId, std::uint64_t request);

@@ -100,6 +100,8 @@ class Service {
 
   // Requests that only the leader can answer get an AdminRedirect from other masters.
   void handle(Request, Reply);
+  // The relay passes it the sessions of clients that followers have forwarded.
+  relay::AdminLane& admin_lane() { return listener_; }
 
   // Calls `read` once with a view of the state, on the thread that answers queries. All readers
   // that wait at that time get the same view; it has the outstanding offers. It has the tasks that

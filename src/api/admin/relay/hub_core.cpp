@@ -101,13 +101,18 @@ Ticket HubCore::release_if_foreign(SessionId id, const Bytes& bytes) {
   const auto message = decode(bytes);
   const auto* shown = message ? std::get_if<Attach>(&*message) : nullptr;
   if (shown == nullptr || !shown->ticket || tickets_.contains(shown->ticket)) return {};
-  sessions_.erase(id);
+  release(id);
   return shown->ticket;
 }
 
 bool HubCore::is_new(SessionId id) const {
   const auto found = sessions_.find(id);
   return found != sessions_.end() && found->second.request.agent.empty() && !found->second.partner;
+}
+
+void HubCore::release(SessionId id) {
+  CLUSTER_CHECK(is_new(id), "only a new session has nothing that is counted");
+  sessions_.erase(id);
 }
 
 void HubCore::on_refused(Ticket ticket, const Message& answer, HubEffects& effects) {

@@ -23,6 +23,7 @@ struct HubLimits {
   std::size_t connections_max = 2048;
   std::size_t of_caller_max = 1024;
   std::size_t of_agent_max = 256;
+  std::size_t forwarded_clients_max = 10'000;
   Duration opening_max = std::chrono::seconds(4);  // For the first message, and for Attach.
   Duration silence_max = std::chrono::minutes(2);  // A client may be silent this long.
   // It may refuse a connection. Its result is kept while the connection exists.
@@ -47,6 +48,7 @@ class HubCore {
   // and returns the ticket. Otherwise it returns 0.
   Ticket release_if_foreign(SessionId, const Bytes&);
   bool is_new(SessionId) const;  // True if the session has sent nothing yet.
+  void release(SessionId);       // Forgets a new session, which stays open.
   // The invitation could not be sent. `answer` is Redirect or Closed.
   void on_refused(Ticket, const Message& answer, HubEffects&);
   // Ends a session and its partner, and tells both why. Unknown sessions are ignored.

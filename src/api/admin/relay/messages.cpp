@@ -12,6 +12,17 @@ namespace {
 constexpr std::size_t data_header_max = 32;
 constexpr std::size_t agent_id_max = 1024;
 
+void write_endpoint(ByteWriter& out, const Endpoint& endpoint) {
+  out.text(endpoint.host);
+  out.number(endpoint.port);
+}
+Endpoint read_endpoint(ByteReader& in) {
+  std::string host(in.text());
+  const std::uint64_t port = in.number();
+  if (port > std::numeric_limits<std::uint16_t>::max()) in.fail();
+  return {std::move(host), static_cast<std::uint16_t>(port)};
+}
+
 void write_body(ByteWriter& out, const Connect& message) {
   out.text(message.agent.value());
   out.fixed(message.channel.value());
@@ -26,16 +37,10 @@ void read_body(ByteReader& in, const Bytes&, Connect& message) {
 
 void write_body(ByteWriter& out, const Redirect& message) {
   out.byte(message.leader ? 1 : 0);
-  if (!message.leader) return;
-  out.text(message.leader->host);
-  out.number(message.leader->port);
+  if (message.leader) write_endpoint(out, *message.leader);
 }
 void read_body(ByteReader& in, const Bytes&, Redirect& message) {
-  if (!in.flag()) return;
-  std::string host(in.text());
-  const std::uint64_t port = in.number();
-  if (port > std::numeric_limits<std::uint16_t>::max()) in.fail();
-  message.leader = Endpoint{std::move(host), static_cast<std::uint16_t>(port)};
+  if (in.flag()) message.leader = read_endpoint(in);
 }
 
 void write_body(ByteWriter& out, const Attach& message) { out.fixed(message.ticket.value()); }
@@ -93,6 +98,36 @@ void read_body(ByteReader& in, const Bytes&, Closed& message) {
   const bool is_known = code != 0 && code <= static_cast<std::uint64_t>(errc_last);
   message.why.code = is_known ? static_cast<Errc>(code) : Errc::failed;
   message.why.context = in.text();
+}
+
+void write_body(ByteWriter& out, const Forward& message) {
+  write_endpoint(out, message.leader);
+  out.byte(message.is_admin ? 1 : 0);
+}
+void read_body(ByteReader& in, const Bytes&, Forward& message) {
+  message.leader = read_endpoint(in);
+  message.is_admin = in.flag();
+}
+
+void write_body(ByteWriter& out, const Forwarded& message) {
+  out.byte(message.client.is_authenticated ? 1 : 0);
+  out.byte(message.client.is_anonymous ? 1 : 0);
+  out.number(message.client.names.size());
+  for (const std::string& name : message.client.names) out.text(name);
+  out.number(message.client.members.size());
+  for (const NodeId member : message.client.members) out.number(member.value());
+  write_endpoint(out, message.from);
+  out.byte(message.is_admin ? 1 : 0);
+}
+void read_body(ByteReader& in, const Bytes&, Forwarded& message) {
+  message.client.is_authenticated = in.flag();
+  message.client.is_anonymous = in.flag();
+  message.client.names.resize(in.count());
+  for (std::string& name : message.client.names) name = in.text();
+  message.client.members.resize(in.count());
+  for (NodeId& member : message.client.members) member = NodeId(in.number());
+  message.from = read_endpoint(in);
+  message.is_admin = in.flag();
 }
 
 template <std::size_t... tags>

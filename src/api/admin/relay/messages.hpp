@@ -9,6 +9,9 @@
 //
 // A master that does not lead answers Connect with Redirect. `Closed` is final; if a session ends
 // without it, the master is lost, and the client resumes the channel through the next leader.
+//
+// A client that cannot reach the leader sends Forward to a follower, which dials the leader and
+// sends Forwarded. The leader confirms with Ping, and the follower passes on all that follows.
 #pragma once
 
 #include <cstddef>
@@ -19,6 +22,7 @@
 #include "api/model/access.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
+#include "runtime/transport.hpp"
 
 namespace cluster::relay {
 
@@ -60,9 +64,20 @@ struct Ping {};
 struct Closed {
   Error why;
 };
+struct Forward {
+  Endpoint leader;        // The follower refuses unless it follows this master.
+  bool is_admin = false;  // The session continues as one of the admin lane, not of the relay lane.
+};
+// The leader believes this only from a master, as the first message of a session.
+struct Forwarded {
+  runtime::PeerIdentity client;
+  Endpoint from;
+  bool is_admin = false;
+};
 
 // The index of an alternative is its tag on the wire.
-using Message = std::variant<Connect, Redirect, Attach, Joined, Segment, Ack, Ping, Closed>;
+using Message =
+    std::variant<Connect, Redirect, Attach, Joined, Segment, Ack, Ping, Closed, Forward, Forwarded>;
 
 Bytes encode(const Message&);
 Result<Message> decode(const Bytes&);  // `Segment::part` shares the argument's memory.

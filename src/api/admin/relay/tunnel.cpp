@@ -42,15 +42,23 @@ void Tunnel::dial() {
   if (!request_.resumes) request_.channel = ChannelId(host_.random_seed());
   state_ = State::dialing;
   master_ = finder_.next();
-  session_ = host_.transport().dial(master_, runtime::Lane::relay, *this);
+  const std::optional<Endpoint> follower = finder_.detour_to(master_);
+  is_detour_ = follower.has_value();
+  session_ = host_.transport().dial(follower.value_or(master_), runtime::Lane::relay, *this);
   silent_ticks_ = 0;
   alarm_->set(host_.now() + tunnel_tick);
 }
 
 void Tunnel::on_open(SessionId session, const Endpoint&) {
+  if (!is_detour_) return join();
+  state_ = State::forwarding;
+  host_.transport().send(session, encode(Forward{master_}));
+}
+
+void Tunnel::join() {
   state_ = State::joining;
   failed_masters_.erase(master_);
-  host_.transport().send(session, encode(request_));
+  host_.transport().send(session_, encode(request_));
 }
 
 void Tunnel::on_message(SessionId session, Bytes bytes) {
@@ -58,6 +66,10 @@ void Tunnel::on_message(SessionId session, Bytes bytes) {
   silent_ticks_ = 0;
   const auto message = decode(bytes);
   if (!message) return observer_.on_tunnel_close(message.error());
+  if (state_ == State::forwarding) {
+    if (std::holds_alternative<Ping>(*message)) return join();
+    return lose_master({Errc::unreachable, "no master forwards to " + to_string(master_)});
+  }
   if (state_ != State::open && !std::holds_alternative<Ack>(*message)) return on_response(*message);
   const auto received = channel_.receive(*message);
   if (!received) return observer_.on_tunnel_close(received.error());
@@ -73,6 +85,8 @@ void Tunnel::on_message(SessionId session, Bytes bytes) {
 
 void Tunnel::on_response(const Message& message) {
   if (const auto* redirect = std::get_if<Redirect>(&message)) {
+    if (!is_detour_ && redirect->leader && failed_masters_.contains(*redirect->leader))
+      finder_.set_detour({.leader = *redirect->leader, .follower = master_});
     return retry(finder_.on_redirect(master_, redirect->leader),
                  {Errc::no_leader, to_string(master_) + " does not lead"});
   }
@@ -88,7 +102,7 @@ void Tunnel::on_response(const Message& message) {
 
 void Tunnel::on_close(SessionId session, const Error& why) {
   if (session != session_) return;
-  if (why.code != Errc::unsupported) return lose_master(why);
+  if (why.code != Errc::unsupported || is_detour_) return lose_master(why);
   const Error refusal{why.code, "the master at " + to_string(master_) + " cannot relay"};
   if (finder_.leader() == master_) return observer_.on_tunnel_close(refusal);
   lose_master(refusal);
@@ -100,13 +114,19 @@ void Tunnel::on_alarm() {
     if (state_ == State::open) abandoned_ = std::exchange(session_, {});
     return lose_master({Errc::timed_out, to_string(master_) + " does not answer"});
   }
-  if (state_ != State::dialing) host_.transport().send(session_, encode(Ping{}));
+  if (state_ >= State::joining) host_.transport().send(session_, encode(Ping{}));
   alarm_->set(host_.now() + tunnel_tick);
 }
 
 void Tunnel::lose_master(const Error& why) {
   if (state_ == State::open) give_up_at_ = host_.now() + tunnel_resume_max;
-  failed_masters_.insert(master_);
+  // The direct route and the detour take turns.
+  if (is_detour_) {
+    finder_.forget_detour_to(master_);
+    failed_masters_.erase(master_);
+  } else {
+    failed_masters_.insert(master_);
+  }
   const auto has_failed = [this](const Endpoint& one) { return failed_masters_.contains(one); };
   if (!request_.resumes && std::ranges::all_of(finder_.candidates(), has_failed)) {
     return observer_.on_tunnel_close(why);

@@ -34,7 +34,7 @@ class Tunnel final : private runtime::SessionHandler {
   void send(const Bytes& message);
 
  private:
-  enum class State { pausing, dialing, joining, open };
+  enum class State { pausing, dialing, forwarding, joining, open };
 
   void on_open(SessionId, const Endpoint&) override;
   void on_message(SessionId, Bytes bytes) override;
@@ -42,6 +42,7 @@ class Tunnel final : private runtime::SessionHandler {
   void on_response(const Message&);  // To `Connect`.
   void on_alarm();
   void dial();
+  void join();
   void lose_master(const Error& why);
   void retry(Duration pause, const Error& why);
   void flush();
@@ -53,6 +54,7 @@ class Tunnel final : private runtime::SessionHandler {
   Channel channel_;
   State state_ = State::pausing;
   Endpoint master_;
+  bool is_detour_ = false;  // `session_` is with a follower, which forwards it to `master_`.
   SessionId session_;
   // The session with a master that hangs. Closing it early could make that master end the channel.
   SessionId abandoned_;
