@@ -96,7 +96,7 @@ int serve(const std::string& directory, const Endpoint& listen, const std::strin
   options.agent_timeout = std::chrono::hours(24);      // Agents are not part of this measurement.
   options.log.catch_up_bytes_per_second = 128u << 20;  // As in `cluster master`.
   // The measured changes come on top of the tested size.
-  options.size_limits = {UINT32_MAX, UINT32_MAX, UINT32_MAX, UINT32_MAX, UINT32_MAX};
+  options.size_limits = {UINT32_MAX, UINT32_MAX, UINT32_MAX, UINT32_MAX, UINT32_MAX, UINT32_MAX};
   if (join == "new") {
     options.log.cluster = ClusterUid(2);
     options.log.self = NodeId(1);

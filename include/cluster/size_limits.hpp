@@ -13,6 +13,9 @@ struct ClusterSizeLimits {
   std::uint32_t instances = 0;  // Desired instances of all services: 150,000.
   std::uint32_t jobs = 0;       // Jobs that have not ended, without versions of services: 50,000.
   std::uint32_t tasks = 0;      // Launched tasks, and waiting ones outside arrays: 1,000,000.
+  // MiB of each master's memory for jobs that have not ended, and again for large ended ones:
+  // 1,024.
+  std::uint32_t job_mib = 0;
 
   friend bool operator==(const ClusterSizeLimits&, const ClusterSizeLimits&) = default;
 };

@@ -20,7 +20,7 @@ REASONS = {"each": "it bounds one object, request or connection", "anonymous": "
            "renewable": "only a cache or an unused record is lost", "pace": "it delays work, and refuses none"}
 DECLARED = {
     ("include/cluster/size_limits.hpp", "ClusterSizeLimits"):
-        "agents=agents services=services instances=instances jobs=jobs tasks=tasks",
+        "agents=agents services=services instances=instances jobs=jobs tasks=tasks job_mib=job_mib",
     ("src/master/state/cluster_state.hpp", "RegistryLimits"): """
         ended_tasks_kept=ended_tasks ended_jobs_kept=ended_jobs unreachable_agents_kept=agents gone_agents_kept=agents
         removed_frameworks_kept=renewable roles_max=roles audit_kept=audit audit_text_max=each task_steps_max=each

@@ -103,6 +103,10 @@ class Filler(contextlib.ExitStack):
         self.lower_share(500)
         return self.until_refused(lambda _: self.create("jobs", WAITING | {"instances": 50}), 50)
 
+    def fill_job_mib(self) -> str:
+        self.lower_share(self.used() + 2)
+        return self.until_refused(lambda _: self.create("jobs", WAITING | {"instances": 6000}))
+
     def fill_frameworks(self) -> str:
         def subscribe(_: int) -> None:  # It never answers its offers.
             events = self.stream("/api/v1/scheduler", {
@@ -171,6 +175,14 @@ class Filler(contextlib.ExitStack):
     def fill_ended_jobs(self) -> str:
         self.flood(JOB_HISTORY + 50, submit_and_stop)
         expect(len(self.bob.query("jobs")) <= JOB_HISTORY, "the team has lost its oldest jobs")
+        return "the history has overflowed"
+
+    def fill_ended_job_mib(self) -> str:
+        self.lower_share(3)
+        for _ in range(5):
+            job = call(self.connection, "jobs?project=blog", WAITING | {"name": "large", "instances": 6000})
+            call(self.connection, f"jobs/{job['id']}/stop", {})
+        expect(0 < self.used() <= self.share, "the team has lost its oldest large jobs")
         return "the history has overflowed"
 
     def fill_audit(self) -> str:

@@ -18,8 +18,9 @@ struct SizeLimitsRecord {
   std::uint32_t instances = 0;
   std::uint32_t jobs = 0;
   std::uint32_t tasks = 0;
+  std::uint32_t job_mib = 0;
   std::map<std::string, std::string> newer{};
-  CLUSTER_FIELDS(agents, services, instances, jobs, tasks)
+  CLUSTER_FIELDS(agents, services, instances, jobs, tasks, job_mib)
   friend bool operator==(const SizeLimitsRecord&, const SizeLimitsRecord&) = default;
 };
 

@@ -56,7 +56,11 @@ Op<std::vector<Finding>> check_shared_limits(Call call) {
   const auto list = co_await call.ask<LimitList>(query);
   if (!list) co_return list.error();
   for (const LimitInfo& limit : list->limits) look_at_cluster_limit(limit, list->shares, findings);
-  for (const ShareUsage& share : list->shares) look_at_team_share(share, findings);
+  for (const ShareUsage& share : list->shares) {
+    const auto limit = std::ranges::find(list->limits, share.limit, &LimitInfo::name);
+    if (limit != list->limits.end() && limit->sharing != LimitSharing::largest_first)
+      look_at_team_share(share, findings);
+  }
   co_return findings;
 }
 

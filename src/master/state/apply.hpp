@@ -216,6 +216,7 @@ struct RegistryApply {
   void trim_history();  // Call it after each new row.
   void drop_kept_failure(const TaskId&);
   void trim_ended_jobs();
+  void trim_large_jobs();
   void expire_jobs();
   void forget_job(const JobId&);
 

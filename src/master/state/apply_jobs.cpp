@@ -13,6 +13,7 @@
 
 #include "api/model/format.hpp"
 #include "api/model/job_graph.hpp"
+#include "api/model/job_memory.hpp"
 #include "api/model/task_ends.hpp"
 #include "base/check.hpp"
 #include "base/task/retry_rules.hpp"
@@ -283,10 +284,11 @@ void RegistryApply::end_job(const JobId& id, JobState state, WallTime now) {
     row.ended_at = now;
     if (state_.format_ >= registry::format_of_job_lifetimes) row.ended_revision = at_.value();
   });
-  state_.ended_jobs_.insert(*state_.find(id));
+  const JobRecord& job = *state_.find(id);
+  state_.ended_jobs_.insert(job);
+  state_.open_job_bytes_.add({role_of(job.spec), {state_.job_counts_[id].bytes}}, -1);
   state_.job_counts_.erase(id);
-  if (state == JobState::failed)
-    record_job(id, state_.find(id)->is_skipped ? "job_skipped" : "job_failed", now);
+  if (state == JobState::failed) record_job(id, job.is_skipped ? "job_skipped" : "job_failed", now);
 }
 
 void RegistryApply::on(const SubmitJob& command) {
@@ -330,7 +332,9 @@ void RegistryApply::add_job(JobSpec spec, WallTime at, bool is_wanted) {
 }
 
 void RegistryApply::index(ClusterState& state, const JobRecord& job) {
-  state.job_counts_[job.spec.id] = counts_of(job);
+  ClusterState::JobCounts& counts = state.job_counts_[job.spec.id] = counts_of(job);
+  counts.bytes = memory_of_job(job.spec);
+  state.open_job_bytes_.add({role_of(job.spec), {counts.bytes}}, 1);
   for (const JobId& other : job.waits_for) state.awaited_jobs_[other].insert(job.spec.id);
 }
 

@@ -1,6 +1,8 @@
 // Forgets ended jobs and tasks (ADR 0097). Since format 12, a batch lists its failed attempts, and
 // their records stay in the history until it drops them or is forgotten.
 #include <algorithm>
+#include <deque>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -9,6 +11,8 @@
 #include "formats/state_rules.hpp"
 #include "master/state/apply.hpp"
 #include "master/state/job_files.hpp"
+#include "master/state/shared_limits.hpp"
+#include "master/state/teams.hpp"
 
 namespace cluster {
 namespace {
@@ -31,6 +35,33 @@ bool is_failure_to_keep(const JobRecord& job, const JobRef& ref, const TaskStatu
              std::ssize(job.failures) < first_failures_kept;
     default: return false;
   }
+}
+
+// The large ended jobs of a team, or of a top-level role outside teams.
+struct LargeJobsOfOwner {
+  bool is_team = false;
+  std::int64_t latest_bytes = 0;  // Of the jobs that the present entry has ended.
+  std::int64_t earlier_bytes = 0;
+  std::deque<std::pair<JobId, std::int64_t>> earlier;  // The oldest is first.
+};
+
+std::map<std::string, LargeJobsOfOwner> large_jobs_by_owner(const ClusterState& state,
+                                                            const EndedJobs& ended) {
+  std::map<std::string, LargeJobsOfOwner> owners;
+  std::map<std::string_view, LargeJobsOfOwner*> of_role;
+  for (const auto& [role, bytes] : ended.large_bytes().groups) {
+    const std::string team = registry::team_of_role(state.tables(), role);
+    LargeJobsOfOwner& owner = owners[team.empty() ? role.substr(0, role.find('/')) : team];
+    owner.is_team = !team.empty();
+    of_role[role] = &owner;
+  }
+  for (const auto& [rank, job] : ended.large()) {
+    LargeJobsOfOwner& owner = *of_role.at(job.role);
+    const bool is_latest = rank.first == state.applied().value();
+    (is_latest ? owner.latest_bytes : owner.earlier_bytes) += job.bytes;
+    if (!is_latest) owner.earlier.emplace_back(rank.second.second, job.bytes);
+  }
+  return owners;
 }
 
 }  // namespace
@@ -104,6 +135,37 @@ void RegistryApply::trim_ended_jobs() {
     return ended.fair_excess(chosen.value_or(weight), weight);
   };
   while (const auto job = next()) forget_job(job->second);
+  trim_large_jobs();
+}
+
+// Only the end of a large job makes others leave. That job stays whatever its size, because its
+// owner has not seen its results yet. Formats before 13 have no jobs that count as large.
+void RegistryApply::trim_large_jobs() {
+  const EndedJobs& ended = state_.ended_jobs_;
+  if (ended.large().empty() || ended.large().rbegin()->first.first != at_.value()) return;
+  auto owners = large_jobs_by_owner(state_, ended);
+  const auto forget_oldest = [this](LargeJobsOfOwner& owner) {
+    const auto [id, bytes] = owner.earlier.front();
+    owner.earlier.pop_front();
+    owner.earlier_bytes -= bytes;
+    forget_job(id);
+    return bytes;
+  };
+  constexpr auto limit = registry::SharedLimit::ended_job_mib;
+  const std::int64_t unit = registry::limit_row(limit).unit();
+  std::int64_t excess = -registry::cluster_limit(state_, limit) * unit;
+  for (auto& [role, owner] : owners) {
+    if (owner.is_team && owner.latest_bytes > 0) {
+      const std::int64_t share = registry::team_share(state_, limit, role) * unit;
+      while (!owner.earlier.empty() && owner.earlier_bytes + owner.latest_bytes > share)
+        forget_oldest(owner);
+    }
+    excess += owner.earlier_bytes;
+  }
+  // The latest jobs do not count here, so that a huge one cannot displace all those of others.
+  const auto earlier_bytes = [](const auto& one) { return one.second.earlier_bytes; };
+  while (excess > 0)
+    excess -= forget_oldest(std::ranges::max_element(owners, {}, earlier_bytes)->second);
 }
 
 void RegistryApply::expire_jobs() {

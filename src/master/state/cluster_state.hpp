@@ -26,6 +26,7 @@
 #include "master/state/ended_jobs.hpp"
 #include "master/state/history_shares.hpp"
 #include "master/state/receipt_index.hpp"
+#include "master/state/table_sums.hpp"
 #include "master/state/tables.hpp"
 #include "master/state/tasks_of_agents.hpp"
 
@@ -128,6 +129,9 @@ class ClusterState {
     const auto counts = job_counts_.find(job);
     return counts == job_counts_.end() ? 0 : counts->second.launched;
   }
+  // These estimates of memory are grouped by role (api/model/job_memory.hpp).
+  const RowSums& open_job_bytes() const { return open_job_bytes_; }
+  const RowSums& large_ended_job_bytes() const { return ended_jobs_.large_bytes(); }
   // Unreachable agents, the longest silent first, and agents with a maintenance window.
   const std::set<std::pair<WallTime, AgentId>>& unreachable_agents() const {
     return unreachable_agents_;
@@ -197,6 +201,7 @@ class ClusterState {
   struct JobCounts {
     std::uint64_t launched = 0;  // Tasks of the job that are launched.
     std::uint64_t open = 0;      // Tasks of the job that have not succeeded.
+    std::int64_t bytes = 0;      // Its part of `open_job_bytes_`.
     // The rest is for jobs with `JobRecord::stages`.
     std::vector<StageCounts> stages{};
     std::size_t open_stages = 0;
@@ -204,6 +209,7 @@ class ClusterState {
   };
   std::map<JobId, JobCounts> job_counts_;          // Jobs that have not ended.
   std::map<JobId, std::set<JobId>> awaited_jobs_;  // The jobs that wait for the end of each.
+  RowSums open_job_bytes_;
   TasksOfAgents tasks_of_agents_;
   std::set<TaskKey> ended_tasks_;  // Subset of `tables_.tasks`.
   std::set<AgentId> agents_in_maintenance_;

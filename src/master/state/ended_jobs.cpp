@@ -3,12 +3,16 @@
 #include <algorithm>
 #include <charconv>
 
+#include "api/model/job_memory.hpp"
 #include "api/model/schedule.hpp"
 #include "base/check.hpp"
 #include "cluster/project_names.hpp"
 
 namespace cluster {
 namespace {
+
+constexpr std::size_t ended_weight_unit = 20'000;
+static_assert(ended_weight_unit * EndedJobs::weight_max == large_job_bytes);
 
 std::size_t bytes_of_ended_command(const Command& command) {
   std::size_t bytes = 128 + command.shell.size();
@@ -19,9 +23,9 @@ std::size_t bytes_of_ended_command(const Command& command) {
 
 // Estimates the job's memory. The result decides about the state, so it may change only with the
 // format, and must not depend on anything that changes after the job's end.
-std::size_t weight_of_ended(const JobRecord& job) {
-  constexpr std::size_t unit = 20'000;
-  std::size_t bytes = job.failures.size() * (unit / 10);
+std::size_t bytes_of_ended(const JobRecord& job) {
+  if (job.has_safe_defaults) return static_cast<std::size_t>(memory_of_job(job));
+  std::size_t bytes = job.failures.size() * (ended_weight_unit / 10);
   for (const StageSpec& stage : job.spec.stages) {
     bytes += 2000 + bytes_of_ended_command(stage.command) + 100 * std::size_t{stage.instances};
     for (const Command& command : stage.commands) bytes += bytes_of_ended_command(command);
@@ -32,7 +36,7 @@ std::size_t weight_of_ended(const JobRecord& job) {
       bytes += count * task.output->result.size();
     });
   }
-  return std::min(1 + bytes / unit, EndedJobs::weight_max);
+  return bytes;
 }
 
 }  // namespace
@@ -85,13 +89,18 @@ void EndedJobs::insert(const JobRecord& record) {
   const JobId& id = record.spec.id;
   const Rank job{record.ended_revision, {record.ended_at, id}};
   const std::string name = schedule_of_run_id(id.value());
+  const std::size_t bytes = bytes_of_ended(record);
   // A role's own share is divided between its projects, and then between their schedules.
   Share share{.position = job.first,
               .owner = role_of(record.spec.stages.front()) + "//" +
                        std::string(project_of_name(id.value())) + "/" + name,
-              .weight = weight_of_ended(record)};
+              .weight = std::min(1 + bytes / ended_weight_unit, weight_max)};
   const bool is_new = all_.emplace(job.second, std::move(share)).second;
   CLUSTER_CHECK(is_new, "a job ends once", id);
+  if (record.has_safe_defaults && bytes >= large_job_bytes) {
+    const LargeJob& large = large_[job] = {role_of(record.spec), static_cast<std::int64_t>(bytes)};
+    large_bytes_.add({large.role, {large.bytes}}, 1);
+  }
   if (name.empty()) return add_to(unscheduled_, job);
   change_schedule(name, [&](Schedule& schedule) {
     schedule.runs.insert(job);
@@ -103,6 +112,8 @@ void EndedJobs::erase(const Entry& entry) {
   const auto known = all_.find(entry);
   CLUSTER_CHECK(known != all_.end(), "an ended job is in the index", entry.second);
   const Rank job{known->second.position, entry};
+  if (const auto large = large_.extract(job))
+    large_bytes_.add({large.mapped().role, {large.mapped().bytes}}, -1);
   if (const std::string name = schedule_of_run_id(entry.second.value()); name.empty()) {
     remove_from(unscheduled_, job);
   } else {

@@ -18,6 +18,7 @@
 #include "base/share_tree.hpp"
 #include "cluster/rules.hpp"
 #include "cluster/types.hpp"
+#include "master/state/table_sums.hpp"
 
 namespace cluster {
 
@@ -36,6 +37,12 @@ class EndedJobs {
   static constexpr std::size_t latest_runs_kept = 3;
   static constexpr std::size_t weight_max = 10;  // A large job counts as so many small ones.
 
+  using Rank = std::pair<std::uint64_t, Entry>;  // It begins with `JobRecord::ended_revision`.
+  struct LargeJob {
+    std::string role;
+    std::int64_t bytes = 0;
+  };
+
   void insert(const JobRecord&);
   void erase(const Entry&);
   // Call it for each document that is added or removed.
@@ -50,8 +57,11 @@ class EndedJobs {
   // Lists the jobs that ended before this position, without the latest runs of schedules.
   std::vector<JobId> ended_before(std::uint64_t position) const;
 
+  // The jobs whose memory exceeds `weight_max`, if they were submitted with format 13 or later.
+  const std::map<Rank, LargeJob>& large() const { return large_; }
+  const RowSums& large_bytes() const { return large_bytes_; }  // By role.
+
  private:
-  using Rank = std::pair<std::uint64_t, Entry>;  // It begins with `JobRecord::ended_revision`.
   struct Share {
     std::uint64_t position = 0;
     std::string owner;
@@ -73,6 +83,8 @@ class EndedJobs {
   Pool unscheduled_;
   Pool older_runs_;  // All runs but the latest ones of the schedules that exist.
   std::map<std::string, Schedule> schedules_;
+  std::map<Rank, LargeJob> large_;
+  RowSums large_bytes_;
 };
 
 }  // namespace cluster

@@ -16,6 +16,7 @@ std::string_view way_to_free(const SharedLimitRow& row) {
   switch (row.id) {
     case SharedLimit::instances: return "scale services down";
     case SharedLimit::jobs:
+    case SharedLimit::job_mib:
     case SharedLimit::tasks: return "stop jobs or let them end";
     case SharedLimit::documents: return "remove schedules, services, projects or stored images";
     case SharedLimit::upload_mib:

@@ -159,6 +159,8 @@ std::optional<std::int64_t> stored_in_cluster(const ClusterState& state, SharedL
     case SharedLimit::instances: return size_of_cluster(state).instances;
     case SharedLimit::jobs: return size_of_cluster(state).jobs;
     case SharedLimit::tasks: return size_of_cluster(state).tasks;
+    case SharedLimit::job_mib: return state.open_job_bytes().total[0];
+    case SharedLimit::ended_job_mib: return state.large_ended_job_bytes().total[0];
     case SharedLimit::frameworks: return state.frameworks().sums(framework_usage).total[0];
     case SharedLimit::upload_mib: return state.documents().sums(upload_usage).total[0];
     case SharedLimit::secrets: return std::ssize(state.secrets());
@@ -181,6 +183,8 @@ std::int64_t stored_by_team(const ClusterState& state, SharedLimit limit, const 
       return usage.of_documents(sum_instances) + usage.of_jobs(sum_job_instances);
     case SharedLimit::jobs: return usage.of_jobs(sum_jobs);
     case SharedLimit::tasks: return usage.of_jobs(sum_job_tasks) + usage.tasks_of_frameworks();
+    case SharedLimit::job_mib: return usage.sum(state.open_job_bytes());
+    case SharedLimit::ended_job_mib: return usage.sum(state.large_ended_job_bytes());
     case SharedLimit::frameworks: return usage.sum(state.frameworks().sums(framework_usage));
     case SharedLimit::secrets: return usage.sum(state.secrets().sums(secret_usage));
     case SharedLimit::documents: return usage.of_documents(sum_documents);

@@ -21,6 +21,7 @@ constexpr auto make_limit_table() {
       {Id::instances, "instances", "service instances", stored, 150'000, 25, &Sizes::instances},
       {Id::jobs, "jobs", "unfinished jobs", stored, 50'000, 25, &Sizes::jobs},
       {Id::tasks, "tasks", "unfinished tasks", stored, 1'000'000, 25, &Sizes::tasks},
+      {Id::job_mib, "job_mib", "MiB of unfinished jobs", stored, 1024, 25, &Sizes::job_mib},
       {Id::frameworks, "frameworks", "registered frameworks", stored, 10'000, 25},
       {Id::secrets, "secrets", "secrets", stored, state.secrets_max, 25},
       {Id::documents, "documents", "records of schedules, services, projects, images and backups",
@@ -37,6 +38,9 @@ constexpr auto make_limit_table() {
       {Id::webhooks, "webhooks", "undelivered calls of on_failure", open, 10'000, 25},
       {Id::ended_jobs, "ended_jobs", "ended jobs", largest_first,
        state.ended_jobs_kept * EndedJobs::weight_max},
+      // `apply` reads this row, so its numbers may change only with the format.
+      {Id::ended_job_mib, "ended_job_mib", "MiB of large ended jobs", largest_first, 1024, 6,
+       &Sizes::job_mib},
       {Id::ended_tasks, "ended_tasks", "ended tasks", largest_first, state.ended_tasks_kept},
       {Id::audit, "audit", "entries of the audit log", largest_first, state.audit_kept},
       {Id::events, "events", "events", largest_first, state.events_kept},

@@ -63,12 +63,12 @@ constexpr TableSum<AgentRecord> agent_sum{"registered agents", summand_of_agent}
 ClusterSize size_of_cluster(const ClusterState& state) {
   const RowAmounts& jobs = state.jobs().sums(job_sum).total;
   const RowAmounts& services = state.documents().sums(service_sum).total;
-  return {
-      .agents = count_registered_agents(state),
-      .services = services[0],
-      .instances = services[1] + jobs[sum_unversioned_instances],
-      .jobs = jobs[sum_unversioned_jobs],
-      .tasks = static_cast<std::int64_t>(state.open_tasks()) + jobs[sum_waiting_outside_arrays]};
+  return {.agents = count_registered_agents(state),
+          .services = services[0],
+          .instances = services[1] + jobs[sum_unversioned_instances],
+          .jobs = jobs[sum_unversioned_jobs],
+          .tasks = static_cast<std::int64_t>(state.open_tasks()) + jobs[sum_waiting_outside_arrays],
+          .job_bytes = state.open_job_bytes().total[0]};
 }
 
 ClusterSize size_of_job(const JobRecord& job) {

@@ -19,6 +19,7 @@ struct ClusterSize {
   std::int64_t instances = 0;
   std::int64_t jobs = 0;
   std::int64_t tasks = 0;
+  std::int64_t job_bytes = 0;
   AccessObject object{};  // A change counts for the share of this object's team.
 };
 ClusterSize size_of_cluster(const ClusterState&);

@@ -40,7 +40,7 @@ constexpr std::string_view command_options =
     "jobs join json json-lines keep keep-volumes key keys keys-only kill-grace kind lease "
     "lifetime limit listen log-age log-level log-reserve logs-max master master-addresses masters "
     "max-agents "
-    "max-instances max-jobs max-services max-tasks mem mem-max member members metrics "
+    "max-instances max-job-mib max-jobs max-services max-tasks mem mem-max member members metrics "
     "move-volumes name namespace network network-backend network-mtu network-range "
     "network-router-dir network-site network-subnet-bits new-seeds no-agent no-backups no-cache "
     "no-cgroups no-cpu-quota no-override no-reclaim off offer-timeout offer-unused oidc-ca "

@@ -4,6 +4,7 @@
 #include "api/model/job_ages.hpp"
 #include "api/model/job_task_ids.hpp"
 #include "api/model/schedule.hpp"
+#include "api/model/size_limits.hpp"
 #include "api/model/team.hpp"
 #include "base/random.hpp"
 #include "cluster/project_names.hpp"
@@ -169,6 +170,62 @@ TEST_CASE("large jobs take more room, and no clock decides which goes first", "[
   CHECK(world.state.history().size() == 200);
   CHECK(world.has_task("b.main.0.1"));
   CHECK(world.has_task("b.main.119.1"));
+}
+
+// Each of these jobs takes between 0.4 and 0.5 MiB.
+void end_large_job(LifetimeWorld& world, const std::string& id, const std::string& role) {
+  world.submit(id, role, 2200);
+  world.apply(StopJob{.job = JobId(id), .at = world.wall});
+}
+
+std::string stored_job_ids(const LifetimeWorld& world) {
+  std::string ids;
+  for (const auto& [id, job] : world.state.jobs()) ids += id.value() + " ";
+  return ids;
+}
+
+TEST_CASE("a team loses only its own oldest large jobs at its share", "[lifetime][shares]") {
+  const bool restarts = GENERATE(false, true);
+  LifetimeWorld world({}, 13);
+  for (const char* team : {"blog", "shop"})
+    world.apply(documents::teams.write(team, {.role = team}, 0));
+  world.apply(documents::shares.write("*", {.shares = {{"ended_job_mib", 1}}}, 0));
+  world.add("small", "shop");
+  end_large_job(world, "other", "blog");
+
+  for (const std::string id : {"a", "b", "c", "d"}) {
+    end_large_job(world, id, "shop/" + id);
+    if (restarts) world.reload();
+  }
+  CHECK(stored_job_ids(world) == "c d other small ");
+
+  world.submit("huge", "shop", 10'000);
+  world.apply(StopJob{.job = JobId("huge")});
+  world.add("later", "shop");
+  CHECK(stored_job_ids(world) == "huge later other small ");
+  CHECK(world.state.open_job_bytes() == RowSums());
+  CHECK(world.state.digest() == registry::recompute_digest(world.state));
+}
+
+TEST_CASE("at the limit for large jobs, the role that uses most loses its oldest", "[lifetime]") {
+  LifetimeWorld world({}, 13);
+  world.apply(documents::size_limits.write({}, {.job_mib = 2}, 0));
+  end_large_job(world, "modest", "lab");
+
+  for (const std::string id : {"a", "b", "c", "d", "e", "f"}) end_large_job(world, id, "org/" + id);
+
+  CHECK(stored_job_ids(world) == "c d e f modest ");
+}
+
+TEST_CASE("large jobs from before format 13 are kept beyond their limit", "[lifetime]") {
+  LifetimeWorld world({}, 12);
+  world.apply(documents::size_limits.write({}, {.job_mib = 1}, 0));
+  for (const char* id : {"old1", "old2", "old3", "old4"}) end_large_job(world, id, "lab");
+  world.apply(RaiseFormat{13, "test"});
+
+  for (const char* id : {"a", "b", "c", "d"}) end_large_job(world, id, "lab");
+
+  CHECK(stored_job_ids(world) == "b c d old1 old2 old3 old4 ");
 }
 
 TEST_CASE("failures that a later attempt has repaired displace no final one", "[lifetime]") {

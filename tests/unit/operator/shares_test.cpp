@@ -67,8 +67,10 @@ JobSpec shared_job(const std::string& name, const std::string& role, JobKind kin
 
 wire::AdminBody one_more_of(const std::string& limit, const std::string& name,
                             const std::string& role) {
-  const JobSpec batch = shared_job(name, role, JobKind::batch);
-  if (limit == "jobs" || limit == "tasks") return wire::SubmitJobRequest{batch};
+  JobSpec batch = shared_job(name, role, JobKind::batch);
+  if (limit == "job_mib") batch.stages.front().instances = 1200;  // It takes 0.24 MB.
+  if (limit == "jobs" || limit == "tasks" || limit == "job_mib")
+    return wire::SubmitJobRequest{batch};
   if (limit == "documents")
     return wire::DeployRequest{.job = batch, .schedule = {.times = "@daily"}};
   if (limit != "upload_mib")
@@ -116,11 +118,12 @@ TEST_CASE("the table has the limits that other parts enforce", "[operator][share
 TEST_CASE("neither subroles, the default project nor concurrency enlarge a share",
           "[operator][shares]") {
   const std::string limit =
-      GENERATE("services", "instances", "jobs", "tasks", "documents", "upload_mib");
+      GENERATE("services", "instances", "jobs", "tasks", "job_mib", "documents", "upload_mib");
   const std::string prefix = GENERATE("shop~", "");
   CAPTURE(limit, prefix);
   SharedWorld world;
-  world.share(limit, limit == "upload_mib" ? 1 : limit == "documents" ? 5 : 4);
+  if (limit == "job_mib") world.apply(RaiseFormat{registry::format_of_safe_defaults, "test"});
+  world.share(limit, limit.ends_with("_mib") ? 1 : limit == "documents" ? 5 : 4);
   std::vector<wire::AdminBody> burst;
   for (const std::string name : {"a", "b", "c", "d", "e", "f"})
     burst.push_back(one_more_of(limit, prefix + name, "shop/" + name));

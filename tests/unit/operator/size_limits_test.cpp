@@ -144,6 +144,35 @@ TEST_CASE("a full cluster refuses new agents and takes former ones back", "[oper
   CHECK(refusals_of("second", {}).empty());
 }
 
+TEST_CASE("the memory of jobs refuses new work, but none that the cluster has",
+          "[operator][size]") {
+  SizedWorld world({.job_mib = 1});
+  wire::DeployRequest service = sized_service("web", 1);
+  const wire::DeployRequest schedule{.job = sized_job("daily"), .schedule = {.times = "@daily"}};
+  REQUIRE(world.exceeded_by(service).empty());
+  REQUIRE(world.exceeded_by(schedule).empty());
+  for (const char* name : {"a", "b"})  // Each takes 1.2 MB.
+    REQUIRE(world.exceeded_by(wire::SubmitJobRequest{sized_job(name, 6000)}).empty());
+  world.apply(StopJob{.job = JobId("b")});
+  world.apply(RaiseFormat{registry::format_of_safe_defaults, "test"});
+
+  CHECK(world.metric("cluster_master_size{kind=\"job_mib\"}") == 2);
+  CHECK(world.exceeded_by(wire::SubmitJobRequest{sized_job("c")}) == "--max-job-mib");
+  CHECK(world.exceeded_by(sized_service("other", 1)) == "--max-job-mib");
+  CHECK(world.exceeded_by(wire::RetryJobRequest{JobId("b")}).empty());
+  CHECK(world
+            .exceeded_by(
+                wire::ChangeScheduleRequest{.name = "daily", .action = wire::ScheduleAction::run})
+            .empty());
+  service.job.stages.front().command.argv = {"a longer command"};
+  CHECK(world.exceeded_by(service).empty());
+  service.job.stages.front().command.argv.resize(8, std::string(30'000, 'x'));
+  CHECK(world.exceeded_by(service) == "--max-job-mib");
+
+  for (const char* name : {"a", "b"}) world.apply(StopJob{.job = JobId(name)});
+  CHECK(world.exceeded_by(wire::SubmitJobRequest{sized_job("c")}).empty());
+}
+
 TEST_CASE("metrics and the status read no unchanged jobs of others", "[operator][size]") {
   SizedWorld world;
   world.apply(SetGrant{{.principal = "root", .rights = {"admin"}}});

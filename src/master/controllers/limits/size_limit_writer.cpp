@@ -15,6 +15,7 @@ void SizeLimitWriter::reconcile(const std::string& key, const ControllerTurn& tu
     if (given.instances != 0) stored.instances = given.instances;
     if (given.jobs != 0) stored.jobs = given.jobs;
     if (given.tasks != 0) stored.tasks = given.tasks;
+    if (given.job_mib != 0) stored.job_mib = given.job_mib;
   };
   if (auto write = documents::size_limits.update(context_.state, {}, change, turn.at.wall))
     context_.commit(key, *std::move(write));

@@ -170,8 +170,10 @@ Result<std::vector<JobSpec>> begin_run(const ClusterState& state, ScheduleRecord
     return registry::role_limit_error(*run, std::move(problem));
   }
   if (state.find(run->id) == nullptr) {
-    if (auto fits = registry::check_growth(state, registry::growth_by_job(*run)); !fits)
-      return fits.error();
+    registry::ClusterSize growth = registry::growth_by_job(*run);
+    // The memory of other jobs stops no schedule. `job_size_max` bounds that of one run.
+    if (runs_going_on(state, record).empty()) growth.job_bytes = 0;
+    if (auto fits = registry::check_growth(state, growth); !fits) return fits.error();
   }
   if (const std::string problem = problem_of_importance(*run, state.roles()); !problem.empty()) {
     limit_importance(state, *run);

@@ -48,8 +48,9 @@ bool may_run_batch_again(const Call& call, const JobRecord& job, const JobSpec& 
     call.fail(std::move(stored).error());
     return false;
   }
-  return call.is_allowed(spec) &&
-         (!is_terminal(job.state) || call.may_grow(registry::growth_by_job(spec)));
+  registry::ClusterSize growth = registry::growth_by_job(spec);
+  if (!job.has_safe_defaults) growth.job_bytes = 0;  // It was accepted without that limit.
+  return call.is_allowed(spec) && (!is_terminal(job.state) || call.may_grow(growth));
 }
 
 RequestNeeds needs_for(const Context& context, const wire::RetryJobRequest& retry) {

@@ -68,6 +68,7 @@ void add_size_limit_rows(SettingTable& table, ClusterSizeLimits& limits) {
   add("max-instances", limits.instances, "instances of services", "150000");
   add("max-jobs", limits.jobs, "unfinished jobs", "50000");
   add("max-tasks", limits.tasks, "unfinished tasks", "1000000");
+  add("max-job-mib", limits.job_mib, "MiB of jobs in the masters' memory", "1024");
 }
 
 std::uint64_t default_log_reserve(const std::string& directory) {
