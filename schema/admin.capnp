@@ -62,6 +62,7 @@ struct GetJob {
   job @0 :Text;
   after @1 :UInt64;
   wait @2 :Int64;                 # Microseconds, like every duration here.
+  untilEnd @3 :Bool;
 }
 
 struct ReadTaskLog {

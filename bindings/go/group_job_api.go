@@ -78,7 +78,8 @@ func (g JobAPI) Wait(ctx context.Context, job JobHandle) (JobInfo, error) {
 	return invoke[JobInfo](ctx, g.client, "wait_job", given)
 }
 
-// Watch yields the job now and after changes, up to the state that `Wait` yields.
+// Watch yields the job now and after changes, up to the state that `Wait` yields. A large job is
+// yielded less often, about every 10 seconds with 10,000 stages, but its end is yielded at once.
 func (g JobAPI) Watch(ctx context.Context, name string) (*Stream[JobInfo], error) {
 	given := arguments{"name": name}
 	return openStream[JobInfo](ctx, g.client, "watch_job", given)

@@ -45,7 +45,8 @@ struct GetJob {
   JobId job;
   std::uint64_t after = 0;
   Duration wait{};
-  CLUSTER_FIELDS(job, after, wait)
+  bool until_end = false;  // No other change ends the wait. Masters of 1.1.0 ignore it.
+  CLUSTER_FIELDS(job, after, wait, until_end)
   friend bool operator==(const GetJob&, const GetJob&) = default;
 };
 struct SubmitJobRequest {

@@ -9,6 +9,7 @@
 #include "api/lists/job_lists.hpp"
 #include "api/lists/job_search.hpp"
 #include "api/model/job_graph.hpp"
+#include "api/model/job_memory.hpp"
 #include "api/model/job_network.hpp"
 #include "api/wire/task_messages.hpp"
 #include "base/reasons/reasons.hpp"
@@ -80,6 +81,15 @@ Op<std::string> ask_why_job_waits(Call call, JobId job) {
   co_return std::string();
 }
 
+// A read costs the leader time in proportion to the job's size. With this interval between reads,
+// a watch takes the same part of that time at any size.
+Duration interval_between_reads(const JobRecord& job) {
+  constexpr std::int64_t bytes_per_millisecond = 2500;
+  constexpr std::int64_t milliseconds_max = 30'000;
+  return std::chrono::milliseconds(
+      std::min(memory_of_job(job) / bytes_per_millisecond, milliseconds_max));
+}
+
 class JobWatch final : public Source<JobInfo> {
  public:
   JobWatch(std::string name, bool skips_progress)
@@ -95,13 +105,16 @@ class JobWatch final : public Source<JobInfo> {
       }
       id_ = job->spec.id;
       const bool is_settled = is_job_settled(*job);
-      is_stalled_ = job->revision == revision_;
+      const bool has_changed = job->revision != revision_;
+      is_stalled_ = !has_changed && !is_pausing_;
+      interval_ = interval_between_reads(*job);
+      is_pausing_ = has_changed && interval_ >= pause_min;
       std::string why;
       if (is_stalled_ && !skips_progress_ && operators::count_tasks(*job).waiting > 0) {
         const auto asked = co_await ask_why_job_waits(call, id_);
         why = asked ? *asked : why_;
       }
-      if (!is_settled && (skips_progress_ || (is_stalled_ && why == why_))) {
+      if (!is_settled && (skips_progress_ || (!has_changed && (!is_stalled_ || why == why_)))) {
         revision_ = job->revision;
         continue;
       }
@@ -118,10 +131,15 @@ class JobWatch final : public Source<JobInfo> {
   }
 
  private:
+  static constexpr Duration pause_min = std::chrono::milliseconds(20);
+
   Op<JobRecord> read(Call call) const {
     if (id_.empty()) co_return co_await find_whole_job(call, name_);
-    const std::chrono::seconds wait(is_stalled_ || skips_progress_ ? 5 : 2);
-    const wire::GetJob get{.job = id_, .after = revision_, .wait = wait};
+    const Duration patience = std::chrono::seconds(is_stalled_ || skips_progress_ ? 5 : 2);
+    const wire::GetJob get{.job = id_,
+                           .after = revision_,
+                           .wait = is_pausing_ ? interval_ : std::max(patience, interval_),
+                           .until_end = is_pausing_};
     auto answer = co_await call.ask<wire::JobAnswer>(get);
     if (!answer) co_return answer.error();
     co_return std::move(answer->job);
@@ -132,6 +150,8 @@ class JobWatch final : public Source<JobInfo> {
   JobId id_;  // The name is resolved once, so a later job with that name is not mistaken for it.
   std::uint64_t revision_ = 0;
   std::string why_;
+  Duration interval_{};
+  bool is_pausing_ = false;  // The next read waits for `interval_`, unless the job ends.
   bool is_stalled_ = false;
   bool is_settled_ = false;
 };

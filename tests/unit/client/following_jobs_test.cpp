@@ -74,6 +74,34 @@ TEST_CASE("a failure has its last lines until the task succeeds", "[client][jobs
   CHECK(value_of(client.job_api().failures(failures[0].task.id)).size() == 1);
 }
 
+TEST_CASE("a watch pauses after a change in proportion to the job's size", "[client][jobs]") {
+  EmbeddedCluster cluster(1, 0);
+  const Client other = cluster.connect();
+  const auto pause_with = [&](std::size_t stages) {
+    JobSpec spec{.name = "long"};
+    for (std::size_t i = 0; i < stages; ++i)
+      spec.stages.push_back({.name = "s" + std::to_string(i), .command = {.shell = "true"}});
+    const JobHandle job = value_of(other.job_api().submit(spec));
+    std::atomic<Duration> pause{};
+    const Client watcher =
+        intercepted_client(cluster, [&](admin::Envelope request, calls::Backend& network) {
+          const auto* get = request.body.get_if<wire::GetJob>();
+          if (get != nullptr && get->until_end) pause = get->wait;
+          return network.send(std::move(request));
+        });
+    auto steps = watcher.job_api().watch(job.id);
+    value_of(steps.next());
+    value_of(other.job_api().stop(job.id));
+    CHECK(value_of(steps.next()).value().state == JobState::stopped);
+    return pause.load();
+  };
+
+  CHECK(pause_with(1) == Duration::zero());
+  const Duration shorter = pause_with(50);
+  CHECK(shorter > Duration::zero());
+  CHECK(pause_with(500) > 9 * shorter);
+}
+
 Op<wire::AdminBody> repeat_first_response(Op<wire::AdminBody> sent,
                                           std::optional<wire::AdminBody>* first) {
   auto response = co_await sent;

@@ -137,6 +137,21 @@ TEST_CASE("a list of the largest jobs that are accepted fits into one response",
   CHECK(wire::encode(wire::AdminMessage{1, rows}).size() < 100'000);
 }
 
+TEST_CASE("a request for the end of a job waits through other changes", "[operator][jobs]") {
+  ToolWorld world;
+  world.apply(SubmitJob{.job = job_spec("j")});
+  world.ask(wire::GetJob{.job = JobId("j"), .wait = 10s, .until_end = true});
+
+  world.apply(PaceJob{JobId("j"), PaceJob::Action::hold});
+  world.answer_queries();
+  CHECK(world.responses.empty());
+
+  world.ask(wire::StopJobRequest{JobId("j")});
+  world.apply_requests();
+  REQUIRE(world.responses.size() == 2);
+  CHECK(world.responses[1].get<wire::JobAnswer>().job.state == JobState::stopped);
+}
+
 TEST_CASE("a request for a job waits for its change, or its time", "[operator][jobs]") {
   ToolWorld world;
   world.ask(wire::GetJob{.job = JobId("j")});

@@ -48,7 +48,8 @@ class Client::JobApi {
   // Yields the job when it has ended; `state` and `exit_code` say how. A job of kind `service` is
   // also yielded once all its instances are launched. It keeps waiting while no master leads.
   Op<JobInfo> wait(JobHandle job) const;
-  // Yields the job now and after changes, up to the state that `wait` yields.
+  // Yields the job now and after changes, up to the state that `wait` yields. A large job is
+  // yielded less often, about every 10 seconds with 10,000 stages, but its end is yielded at once.
   Stream<JobInfo> watch(std::string name) const;
   // Like `stop`, but skips the clean-up, or kills it if it runs. `id` may be a name.
   Op<JobHandle> abort(std::string id, ChangeOptions options = defaults_of<ChangeOptions>()) const;

@@ -30,16 +30,20 @@ RequestNeeds needs_for(const Context& context, const wire::GetJob& get) {
                registry::object_of(context.state, get.job));
 }
 
+bool is_awaited_change(const JobRecord& job, const wire::GetJob& get) {
+  return job.revision > get.after && (!get.until_end || is_terminal(job.state));
+}
+
 void get_job(const Call& call, const wire::GetJob& get) {
   const JobRecord* job = call.state.find(get.job);
   if (!job) return call.reply(no_job(get.job));
   const Duration wait = std::min(get.wait, call.backlog.limits.job_wait_max);
   if (wait > Duration::zero()) call.backlog.abandoned.on_wait(get.job, call.at.now + wait);
-  if (job->revision > get.after) return call.query();
+  if (is_awaited_change(*job, get)) return call.query();
   call.query_when(get.wait, [&state = call.state, get](const ClusterEvent& event) {
     if (event.job != get.job) return false;
     const JobRecord* now = state.find(get.job);
-    return now == nullptr || now->revision > get.after;
+    return now == nullptr || is_awaited_change(*now, get);
   });
 }
 
