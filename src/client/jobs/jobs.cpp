@@ -22,37 +22,40 @@
 namespace cluster::calls {
 namespace {
 
-std::vector<JobInfo> job_infos(const std::vector<JobRecord>& records) {
-  std::vector<const JobRecord*> sorted;
-  sorted.reserve(records.size());
-  for (const JobRecord& record : records) sorted.push_back(&record);
-  std::ranges::stable_sort(sorted, {}, &JobRecord::submitted_at);
-  std::vector<JobInfo> jobs;
-  jobs.reserve(records.size());
-  for (const JobRecord* record : sorted) jobs.push_back(operators::info_of(*record));
-  return jobs;
+// Unlike `select_jobs`, it keeps the records of only one page, because their stages are large.
+Op<JobSearch> select_job_infos(Call call, wire::SearchJobs request) {
+  JobSearch all;
+  do {
+    const auto page = co_await call.ask<wire::FoundJobs>(request);
+    if (!page) co_return page.error();
+    for (const JobRecord& job : page->jobs) all.jobs.push_back(operators::info_of(job));
+    all.omitted = page->omitted;
+    request.first = page->next;
+  } while (!request.first.empty());
+  std::ranges::stable_sort(all.jobs, {}, &JobInfo::submitted_at);
+  co_return all;
 }
 
 Op<std::vector<JobInfo>> list_jobs(Call call) {
-  auto rows = co_await jobs_in_scope(call);
-  if (!rows) co_return rows.error();
-  co_return job_infos(rows->jobs);
+  const wire::SearchJobs request{.project = call.project()};
+  auto found = co_await select_job_infos(call, request);
+  if (!found) co_return found.error();
+  co_return std::move(found->jobs);
 }
 
 Op<JobSearch> list_matching_jobs(Call call, JobSearchOptions options) {
   if (const auto checked = operators::check_job_search(options); !checked)
     co_return checked.error();
   const wire::SearchJobs request{.filter = std::move(options), .project = call.project()};
-  const auto found = co_await select_jobs(call, request);
-  if (!found) co_return found.error();
-  JobSearch search{.jobs = job_infos(found->jobs), .omitted = found->omitted};
-  co_return search;
+  co_return co_await select_job_infos(call, request);
 }
 
 Op<std::vector<JobInfo>> list_named_jobs(Call call, std::string name) {
   const auto found = co_await find_jobs(call, name, UINT32_MAX);
   if (!found) co_return found.error();
-  co_return job_infos(*found);
+  std::vector<JobInfo> jobs;
+  for (const JobRecord& job : *found) jobs.push_back(operators::info_of(job));
+  co_return jobs;
 }
 
 Op<JobInfo> get_job(Call call, std::string name, JobOptions options) {

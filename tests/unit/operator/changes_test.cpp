@@ -183,6 +183,29 @@ TEST_CASE("rows of the stream are those of the lists, with what agents report",
   CHECK_THAT((client.rows[{"agents", "a"}]), Contains(R"("state":"disconnected")"));
 }
 
+TEST_CASE("the row of a job needs no copy of each stage", "[operator][changes]") {
+  StreamWorld world;
+  world.apply(RaiseFormat{registry::format_oldest_served, "test"});
+  JobSpec job{.id = JobId("j"), .name = "j"};
+  for (std::uint32_t i = 0; i < 50; ++i) {
+    job.stages.push_back({.name = "s" + std::to_string(i),
+                          .command = {.shell = "true"},
+                          .resources = resources("cpus:1;mem:1"),
+                          .settings = {.role = i == 20 ? "b" : "a", .priority = i}});
+  }
+  world.apply(SubmitJob{.job = job});
+  REQUIRE(world.state.find(job.id) != nullptr);
+
+  const ChangeBatch batch = world.reader->read(world.at, *world.core, CallerRights::everything(),
+                                               world.reader->from_nothing(0));
+
+  const auto row = std::ranges::find(batch.rows, RowId(job.id), &ChangeBatch::Row::id);
+  REQUIRE(row != batch.rows.end());
+  CHECK(std::get<JobSummary>(row->row).job.spec.stages.size() == 2);
+  CHECK(all_rows(world).at({"jobs", "j"}) ==
+        list_of(wire::JobRows{{*world.state.find(job.id)}}, WallTime()).json_row(0));
+}
+
 TEST_CASE("a task that has ended is sent with its last state before it disappears",
           "[operator][changes]") {
   using cluster::test::end_of;

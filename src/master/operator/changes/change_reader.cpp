@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <string_view>
 #include <utility>
 
 #include "master/history/trouble.hpp"
@@ -30,8 +31,14 @@ JobSummary summary_of(const JobRecord& job) {
               .submitted_at = job.submitted_at,
               .ended_at = job.ended_at},
       .count = count_tasks(job)};
+  // A row shows only the roles, the classes and the highest priority of the stages.
+  std::vector<StageSpec>& kept = summary.job.spec.stages;
+  std::set<std::pair<std::string_view, TaskClass>> standings;
   for (const StageSpec& stage : job.spec.stages) {
-    summary.job.spec.stages.push_back({.settings = only_standing(stage.settings)});
+    const TaskSettings& settings = stage.settings;
+    if (standings.emplace(settings.role, settings.task_class).second)
+      kept.push_back({.settings = only_standing(settings)});
+    kept.front().settings.priority = std::max(kept.front().settings.priority, settings.priority);
   }
   summary.job.is_stopped = job.is_stopped;
   summary.job.is_skipped = job.is_skipped;

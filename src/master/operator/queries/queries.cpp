@@ -118,9 +118,12 @@ wire::JobRows job_rows(const View& view, const CallerRights& rights) {
 }
 
 std::size_t estimated_abridged_size(const JobRecord& job) {
-  constexpr std::size_t part_size = 400;  // The job takes this, and so does each stage.
+  constexpr std::size_t part_size = 400;  // The job takes this, and so does its first stage.
   constexpr std::size_t run_size = 20;
-  std::size_t size = part_size * (1 + job.tasks.size()) + job.message.size();
+  // Further stages count with their size in memory, so that a page has few jobs with many.
+  constexpr std::size_t further_stage_size = 2000;
+  std::size_t size = 2 * part_size + job.message.size();
+  if (job.tasks.size() > 1) size += further_stage_size * (job.tasks.size() - 1);
   for (const auto& tasks : job.tasks)
     tasks.for_each_run([&](std::size_t, std::size_t, const JobTask&) { size += run_size; });
   return size;
