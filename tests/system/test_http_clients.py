@@ -118,7 +118,7 @@ class HttpClientsTest(unittest.TestCase):
         for client in self.connect(self.alice), admin.with_token(token), admin.with_token(""), anonymous.with_token(""):
             self.assertRaises(self.pure.PermissionDenied, client.role_api.set_weight, "team-a", 5)
         self.assertEqual(anonymous.access_api.who_am_i().principal, "local")  # This account runs the masters.
-        self.assertRaisesRegex(self.pure.PermissionDenied, "certificate", self.connect(self.admin, url).jobs)
+        self.assertRaisesRegex(self.pure.PermissionDenied, "certificate", self.connect(self.admin, url).job_api.list)
         self.assertRaisesRegex(self.pure.Unsupported, "uses files", admin.backup_api.create, str(self.base / "backup"))
         self.assertRaisesRegex(self.pure.NotFound, "no context 'other'", self.connect, self.admin, context="other")
         with self.assertRaises(self.pure.NotFound) as caught:
