@@ -283,6 +283,14 @@ void Driver::on_reached(NodeId member) {
   });
 }
 
+void Driver::on_slow_message(NodeId member) {
+  if (core().is_resting()) return;
+  snapshots_.on_slow_message(member);
+  runner_.step([&](Core& core, Effects& effects) {
+    core.on_slow_message(runner_.host().now(), member, effects);
+  });
+}
+
 void Driver::perform(Action action) {
   disk_.check();  // An action is due, so a sync has finished.
   act(std::move(action));

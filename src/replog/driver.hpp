@@ -137,6 +137,7 @@ class Driver final : private HostedReplica, private ActionHandler {
   void on_envelope(runtime::SessionId, Envelope) override;
   void on_lost(NodeId) override;
   void on_reached(NodeId) override;
+  void on_slow_message(NodeId) override;
   void perform(Action) override;
   void on_disk_failed(const Error& why) override { stop(why); }
   void on_wake();

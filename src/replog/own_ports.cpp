@@ -14,6 +14,7 @@ runtime::PeerLinksOptions links_of(const Identity& identity, const OwnPortsOptio
   links.members = options.members;
   links.addresses = options.addresses;
   links.on_lost = [&user](NodeId member) { user.on_lost(member); };
+  links.on_slow_message = [&user](NodeId member) { user.on_slow_message(member); };
   return links;
 }
 

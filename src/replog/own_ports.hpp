@@ -24,7 +24,10 @@ class OwnPorts final : public Ports {
   void answer_on(runtime::SessionId session, NodeId peer) override {
     links_.answer_on(session, peer);
   }
-  void send(NodeId to, Bytes message) override { links_.send(to, std::move(message)); }
+  std::uint64_t send(NodeId to, Bytes message) override {
+    return links_.send(to, std::move(message));
+  }
+  std::uint64_t departed_bytes(NodeId to) const override { return links_.departed_bytes(to); }
   bool is_connected(NodeId peer) const override { return links_.is_connected(peer); }
   std::size_t queued_bytes(NodeId to) const override { return links_.queued_bytes(to); }
 

@@ -26,6 +26,7 @@ class PortUser {
   // The connection to a member's host was lost, or it works and will be watched.
   virtual void on_lost(NodeId) = 0;
   virtual void on_reached(NodeId) = 0;
+  virtual void on_slow_message(NodeId /*from*/) {}  // See `Core::on_slow_message`.
   // An action is due that waited for the changes of a `submit`.
   virtual void perform(Action) = 0;
   virtual void on_disk_failed(const Error&) = 0;
@@ -54,7 +55,8 @@ class Ports {
   // Connections to the members: see `runtime::PeerLinks`.
   virtual void set_members(const std::vector<Peer>&) = 0;
   virtual void answer_on(runtime::SessionId, NodeId peer) = 0;
-  virtual void send(NodeId to, Bytes message) = 0;
+  virtual std::uint64_t send(NodeId to, Bytes message) = 0;
+  virtual std::uint64_t departed_bytes(NodeId to) const = 0;
   virtual bool is_connected(NodeId) const = 0;
   virtual std::size_t queued_bytes(NodeId to) const = 0;
 

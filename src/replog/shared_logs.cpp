@@ -24,8 +24,11 @@ class SharedLogs::HostedLogPorts final : public Ports {
   void answer_on(runtime::SessionId session, NodeId peer) override {
     logs_.links_->answer_on(session, peer);
   }
-  void send(NodeId to, Bytes message) override {
-    logs_.links_->send(host_of(to), std::move(message));
+  std::uint64_t send(NodeId to, Bytes message) override {
+    return logs_.links_->send(host_of(to), std::move(message));
+  }
+  std::uint64_t departed_bytes(NodeId to) const override {
+    return logs_.links_->departed_bytes(host_of(to));
   }
   bool is_connected(NodeId peer) const override {
     return logs_.links_->is_connected(host_of(peer));
@@ -96,6 +99,10 @@ SharedLogs::SharedLogs(runtime::Host& host, runtime::ListenerId listener, Shared
   links.addresses = options_.addresses;
   connected_at_ = host.now() + links.redial_max;
   links.on_lost = [this](NodeId peer) { lose(peer, "its session ended"); };
+  links.on_slow_message = [this](NodeId peer) {
+    note_heard(peer);
+    notify_all(&PortUser::on_slow_message, peer);
+  };
   links_ = std::make_unique<runtime::PeerLinks>(
       host, listener, runtime::Lane::logs, std::move(links),
       [this](runtime::SessionId session, const runtime::PeerIdentity& sender, Bytes bytes) {
@@ -297,7 +304,7 @@ void SharedLogs::notify_all(void (PortUser::*notice)(NodeId), NodeId peer) {
   std::vector<std::shared_ptr<HostedLog>> receivers;
   for (const auto& [log, hosted] : hosted_logs_) receivers.push_back(hosted);
   for (const auto& hosted : receivers) {
-    bool is_away = notice == &PortUser::on_reached && hosted->lacking.contains(peer);
+    bool is_away = notice != &PortUser::on_lost && hosted->lacking.contains(peer);
     if (hosted->user != nullptr && !is_away) (hosted->user->*notice)(peer);
   }
 }

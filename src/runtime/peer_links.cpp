@@ -13,6 +13,7 @@ class PeerLinks::Incoming final : public SessionHandler {
   explicit Incoming(PeerLinks& links) : links_(links) {}
 
   void on_open(SessionId, const Endpoint&) override {}
+  void on_slow_message(SessionId session) override { links_.on_slow_message(session); }
   void on_close(SessionId session, const Error&) override {
     links_.on_session_end(session, NodeId{});
   }
@@ -65,6 +66,7 @@ class PeerLinks::Outgoing final : public SessionHandler {
     transport.close(session);
     lose(Error{Errc::protocol, "it is no member of ours"});
   }
+  void on_slow_message(SessionId session) override { links_.on_slow_message(session); }
   void on_close(SessionId, const Error& why) override { lose(why); }
 
  private:
@@ -148,7 +150,8 @@ void PeerLinks::answer_on(SessionId session, NodeId peer) {
 
 PeerLinks::~PeerLinks() { host_.transport().serve(listener_, lane_, nullptr); }
 
-void PeerLinks::send(NodeId to, Bytes message) {
+std::uint64_t PeerLinks::send(NodeId to, Bytes message) {
+  const std::size_t size = message.size();
   bool is_sent = false;
   if (const SessionId session = certain_session(to)) {
     is_sent = send_on(session, std::move(message));
@@ -161,6 +164,16 @@ void PeerLinks::send(NodeId to, Bytes message) {
     }
   }
   (is_sent ? sent_ : dropped_) += 1;
+  if (!is_sent) return 0;
+  return sent_bytes_[to] += size;
+}
+
+std::uint64_t PeerLinks::departed_bytes(NodeId to) const {
+  const auto sent = sent_bytes_.find(to);
+  if (sent == sent_bytes_.end()) return 0;
+  const SessionId session = session_to(to);
+  const std::uint64_t in_transit = session ? host_.transport().bytes_in_transit(session) : 0;
+  return sent->second - std::min(sent->second, in_transit);
 }
 
 std::size_t PeerLinks::queued_bytes(NodeId to) const {
@@ -206,6 +219,14 @@ void PeerLinks::on_session_end(SessionId session, NodeId dialed) {
   std::erase_if(answered_on_, [&](const auto& one) { return one.second.session == session; });
   if (!options_.on_lost) return;
   for (NodeId peer : lost) options_.on_lost(peer);
+}
+
+// Only a session on which a member has been heard counts: its messages were authenticated.
+void PeerLinks::on_slow_message(SessionId session) {
+  const auto heard = std::ranges::find_if(
+      answered_on_, [&](const auto& one) { return one.second.session == session; });
+  if (heard != answered_on_.end() && options_.on_slow_message)
+    options_.on_slow_message(heard->first);
 }
 
 Metrics PeerLinks::metrics() const {

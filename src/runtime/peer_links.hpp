@@ -30,6 +30,8 @@ struct PeerLinksOptions {
   std::size_t queue_bytes_max = 32u << 20;  // Per peer; beyond it messages are dropped.
   // Called when an open session to a member has ended: its process may be gone.
   std::function<void(NodeId)> on_lost;
+  // Called while a message of a member arrives slowly: see `SessionHandler::on_slow_message`.
+  std::function<void(NodeId)> on_slow_message;
 };
 
 class PeerLinks {
@@ -47,7 +49,10 @@ class PeerLinks {
   // Allows messages for `peer` to be sent on this session, on which it was heard.
   void answer_on(SessionId, NodeId peer);
 
-  void send(NodeId to, Bytes message);
+  // Returns the bytes that were sent to the peer so far, with this message; 0 if it was dropped.
+  std::uint64_t send(NodeId to, Bytes message);
+  // Returns how many of those bytes are no longer in transit: they have arrived, or are lost.
+  std::uint64_t departed_bytes(NodeId to) const;
   bool is_connected(NodeId) const;
   std::size_t queued_bytes(NodeId to) const;
   Metrics metrics() const;
@@ -64,6 +69,7 @@ class PeerLinks {
   SessionId session_to(NodeId) const;
   bool send_on(SessionId, Bytes message);
   void on_session_end(SessionId, NodeId dialed);
+  void on_slow_message(SessionId);
 
   Host& host_;
   ListenerId listener_;
@@ -76,6 +82,7 @@ class PeerLinks {
   // Removed links, kept because they may be on the call stack.
   std::vector<std::unique_ptr<Outgoing>> retired_;
   std::map<NodeId, HeardOn> answered_on_;
+  std::map<NodeId, std::uint64_t> sent_bytes_;
   Lifeline lifeline_;
   std::uint64_t sent_ = 0;
   std::uint64_t dropped_ = 0;

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -49,6 +50,8 @@ inline constexpr std::size_t message_size_max = 32u << 20;
 // On the lanes of logs, messages of this size or more are overtaken by smaller ones. Batches that
 // the log sends are smaller; only a single entry can be this large.
 inline constexpr std::size_t large_message_min = 512u << 10;
+// A message that takes longer than this to arrive is reported at this interval while it does.
+inline constexpr Duration slow_message_interval = std::chrono::milliseconds(50);
 
 // The identity of a session's peer.
 struct PeerIdentity {
@@ -70,6 +73,9 @@ class SessionHandler {
   // A dialed session is connected, or a peer has opened one. `peer` is the other end's address.
   virtual void on_open(SessionId, const Endpoint& peer) = 0;
   virtual void on_message(SessionId, Bytes message) = 0;
+  // More bytes of a slow message have arrived. So the peer lives, and its later messages may be
+  // waiting behind this one.
+  virtual void on_slow_message(SessionId) {}
   // The session has ended; no call follows for it. Called instead of `on_open` if dialing failed;
   // not called after our own `close`.
   virtual void on_close(SessionId, const Error& why) = 0;
@@ -121,6 +127,8 @@ class Transport {
   // limit is closed with `overloaded`, because its peer does not read.
   virtual bool send(SessionId, Bytes message) = 0;
   virtual std::size_t queued_bytes(SessionId) const = 0;
+  // Also counts the bytes that the system has taken, and the peer's machine has not acknowledged.
+  virtual std::size_t bytes_in_transit(SessionId session) const { return queued_bytes(session); }
 
   // Closes the session after sending what is queued, if the peer accepts it. No `on_close` follows.
   // Unknown ids are ignored.

@@ -35,6 +35,10 @@ CopyReceiver::Incoming* CopyReceiver::hear(NodeId from, std::uint64_t id) {
   return in_->installer->wants_chunks() ? in_.get() : nullptr;
 }
 
+void CopyReceiver::on_slow_message(NodeId from) {
+  if (in_ && in_->from == from && in_->is_answered) in_->heard_at = context_.now();
+}
+
 void CopyReceiver::on(NodeId from, std::uint64_t id, const CopyChunk& chunk) {
   Incoming* in = hear(from, id);
   if (in == nullptr) return;

@@ -20,6 +20,7 @@ class CopyReceiver {
   void on(NodeId, std::uint64_t id, const CopyChunk&);
   void on(NodeId, std::uint64_t id, const CopyStatus&);
   void on(NodeId, std::uint64_t id, const CopyAborted&);
+  void on_slow_message(NodeId);
 
   // These are also called for snapshot files. After a failure the core waits, and asks the next.
   void on_failure(NodeId sender, const Error&);

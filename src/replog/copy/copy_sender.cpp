@@ -49,7 +49,6 @@ void CopySender::on(NodeId from, std::uint64_t id, const CopyRequest& request) {
   if (!why.empty()) return runner_.send(from, CopyMessage{id, CopyAborted{why}});
   served_[from] = {id};
   out_ = std::make_unique<Outgoing>(Outgoing{from, id, request, now, now, now});
-  runner_.budgets().outgoing_copies += 1;
   send_status();
   check();
 }
@@ -264,7 +263,6 @@ void CopySender::abort(const std::string& why) {
 void CopySender::release() {
   if (out_->pipe) out_->pipe->close({Errc::closed, "the copy was given up"});
   context_.applier.transient()->drop(out_->id);
-  runner_.budgets().outgoing_copies -= 1;
   out_.reset();
 }
 

@@ -79,7 +79,6 @@ struct TransferBudgets {
 
   TransferBudget sending;
   TransferBudget receiving;
-  std::size_t outgoing_copies = 0;
 };
 
 }  // namespace cluster::replog

@@ -3,6 +3,12 @@
 #include <utility>
 
 namespace cluster::replog {
+namespace {
+
+// Repetitions of smaller messages take little more of a link than heartbeats do.
+constexpr std::size_t tracked_message_min = 4096;
+
+}  // namespace
 
 CoreRunner::CoreRunner(runtime::Host& host, const LogOptions& options, const Identity& identity,
                        LogId log, CoreOptions core, Recovered recovered, ActionHandler& handler,
@@ -45,15 +51,16 @@ void CoreRunner::deliver_to_self() {
 
 void CoreRunner::send(NodeId to, Message&& message) {
   if (to == identity_.member) return messages_to_self_.push_back(std::move(message));
-  // The entries that the peer asks for may still be on their way to it, overtaken by the news that
-  // they are chosen. The peer asks again if it needs to. The chunks of copies do not count.
-  bool is_probably_in_flight =
-      std::holds_alternative<LearnResponse>(message) &&
-      ports_->queued_bytes(to) >=
-          runtime::large_message_min + (budgets_->outgoing_copies != 0
-                                            ? copy_link_bytes_max + runtime::large_message_min
-                                            : 0);
-  if (!is_probably_in_flight) ports_->send(to, encoded(to, std::move(message)));
+  const Time now = host_.now();
+  if (!transit_->admit(now, to, message)) {
+    if (std::holds_alternative<Promised>(message)) core_.on_slow_promise(now);
+    return;
+  }
+  const auto load = Transit::load_of(message);
+  Bytes bytes = encoded(to, std::move(message));
+  const bool is_tracked = load && bytes.size() >= tracked_message_min;
+  const std::uint64_t sent_bytes = ports_->send(to, std::move(bytes));
+  if (is_tracked && sent_bytes != 0) transit_->on_sent(now, to, *load, sent_bytes);
 }
 
 // The same Accept goes to one peer after another, so it is encoded only once.

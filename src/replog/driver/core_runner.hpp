@@ -14,6 +14,7 @@
 
 #include "cluster/log.hpp"
 #include "replog/copy/transfer_budget.hpp"
+#include "replog/driver/transit.hpp"
 #include "replog/ports.hpp"
 #include "replog/protocol/core/core.hpp"
 #include "runtime/host.hpp"
@@ -52,7 +53,10 @@ class CoreRunner {
   CoreRunner& operator=(const CoreRunner&) = delete;
 
   // Must be called before the first input.
-  void connect(Ports& ports) { ports_ = &ports; }
+  void connect(Ports& ports) {
+    ports_ = &ports;
+    transit_.emplace(ports, options_.heartbeat_interval * 2);
+  }
 
   // Calls `input(Core&, Effects&)` and carries out the effects. Does nothing if the replica has
   // stopped.
@@ -133,6 +137,7 @@ class CoreRunner {
   Core core_;
   LogStatus status_;
   Ports* ports_ = nullptr;
+  std::optional<Transit> transit_;
   std::shared_ptr<TransferBudgets> budgets_ = std::make_shared<TransferBudgets>(host_);
   std::string copy_note_;
   std::deque<Message> messages_to_self_;

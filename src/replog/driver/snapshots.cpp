@@ -123,6 +123,10 @@ void Snapshots::handle(const HandleCopy& copy) {
   }
 }
 
+void Snapshots::on_slow_message(NodeId from) {
+  if (copies_) copies_->receiver.on_slow_message(from);
+}
+
 void Snapshots::on_copy_needless() {
   if (!copies_) return;
   copies_->receiver.on_needless();

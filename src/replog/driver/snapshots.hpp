@@ -31,6 +31,7 @@ class Snapshots {
   void fetch(NodeId from, const SnapshotFetch&);
   void handle(const HandleCopy&);
 
+  void on_slow_message(NodeId from);
   void on_copy_needless();
   void list_copies(Metrics&) const;
 

@@ -9,6 +9,16 @@ constexpr std::size_t forward_bytes_max = 1u << 20;
 // How many unanswered appends `send_again` looks at in one call.
 constexpr std::size_t forward_looks_max = 8192;
 
+// The leader answers only when it has replicated an append, which takes long on a narrow link. So
+// each of these amounts of data delays the repetition once more, up to a limit.
+constexpr std::size_t forward_bytes_per_delay = 32u << 10;
+constexpr std::size_t forward_delays_max = 20;
+
+int delays_of(const Proposal& proposal) {
+  return static_cast<int>(
+      std::min(1 + proposal.data.size() / forward_bytes_per_delay, forward_delays_max));
+}
+
 }  // namespace
 
 void LocalAppends::send(NodeId leader, Ballot ballot, Time heard_at, Effects& effects) {
@@ -39,7 +49,8 @@ void LocalAppends::send_again(Time now, NodeId leader, Ballot ballot, Effects& e
   for (; looks > 0 && bytes < forward_bytes_max; --looks) {
     if (at == sent_.end()) at = sent_.begin();
     auto& [tag, sent] = *at++;
-    if (sent.sent_at + retry_after_ > now || sent.ballot != ballot) continue;
+    if (sent.sent_at + retry_after_ * delays_of(sent.proposal) > now || sent.ballot != ballot)
+      continue;
     sent.sent_at = now;
     bytes += sent.proposal.data.size();
     forward.items.push_back({tag, sent.proposal.data, sent.proposal.kind});

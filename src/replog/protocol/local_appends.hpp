@@ -22,7 +22,7 @@ struct Proposal {
 
 class LocalAppends {
  public:
-  // An append without an answer is sent again after `retry_after`.
+  // An append without an answer is sent again after `retry_after`; a large one later.
   explicit LocalAppends(Duration retry_after) : retry_after_(retry_after) {}
 
   void add(Proposal proposal) { waiting_.push_back(std::move(proposal)); }

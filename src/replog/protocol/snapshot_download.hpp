@@ -36,6 +36,9 @@ class SnapshotDownload {
   void excuse(Time now) {
     if (now_) now_->heard_at = now;
   }
+  void on_slow_message(Time now, NodeId from) {
+    if (now_ && now_->sender == from) excuse(now);
+  }
   void abandon() { now_.reset(); }
 
   // Requests the next piece.

@@ -104,6 +104,7 @@ void Core::on_time(Time now, Effects& effects) {
       break;
     case Role::candidate:
       if (now >= election_at_) {
+        backoff_.on_failed_candidacy();
         become_follower(now, "no quorum promised in time", effects);
         start_pre_vote(now, effects);
       }

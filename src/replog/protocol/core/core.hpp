@@ -86,6 +86,10 @@ class Core {
   void on_lost(Time now, NodeId member, Effects&, bool lacks_state = false);
   // The host hears from a member's host, and will call `on_lost` when that ends.
   void on_reached(Time now, NodeId member, Effects&);
+  // A message of this member is taking long to arrive, and its heartbeats or responses wait behind.
+  void on_slow_message(Time now, NodeId member, Effects&);
+  // A candidate has asked again for a promise that is still in transit to it.
+  void on_slow_promise(Time now);
   // Asks a peer that has written to this replica's id for the members of its log. Returns false,
   // and sends nothing, unless this replica may have founded that log a second time.
   bool ask_for_members(NodeId peer, Effects&) const;
@@ -225,6 +229,10 @@ class Core {
   void postpone_election(Time);
   void check_quorum(Time, Effects&);
   void tell_leadership(Effects&);
+
+  // Narrow links (core_transit.cpp).
+  void hold_election(Time);
+  void wait_for_leader(Time, Ballot, Effects&);
 
   // Leading (core_leading.cpp).
   void on(Time, NodeId, const Accepted&, Effects&);
@@ -431,6 +439,9 @@ class Core {
   Ballot highest_;  // The highest ballot seen anywhere.
   Time election_at_{};
   Time heard_leader_at_;
+  // The last whole message of the leader or candidate that this member follows, unless it was lost.
+  Time addressed_at_ = Time::min();
+  Time held_until_ = Time::min();  // This member refuses pre-votes, because of bytes in transit.
   ElectionBackoff backoff_{options_.election_timeout};
 
   // The leader that this member follows; itself when it leads.

@@ -40,6 +40,8 @@ void Core::check_quorum(Time now, Effects& effects) {
 void Core::on_lost(Time now, NodeId member, Effects& effects, bool lacks_state) {
   quiescence_.on_lost(member);
   successors_.on_lost(member);
+  // The system of a dead process still sends what it had taken.
+  if (member == lowest_followed().member) addressed_at_ = held_until_ = Time::min();
   if (is_resting() && (role_ == Role::leader || member == leader_)) wake(now);
   if (role_ == Role::follower && member == leader_) {
     backoff_.on_leader_gone();
@@ -100,6 +102,7 @@ void Core::on(Time now, NodeId from, const PreVote& request, Effects& effects) {
   bool hears_leader = role_ == Role::leader || now - heard_leader_at_ < options_.election_timeout;
   bool granted = !hears_leader && request.ballot > acceptor_.promised() &&
                  !lease_grant_.forbids(from, now) && !damage().has_from(chosen_end_);
+  if (now < held_until_) granted = false;
   if (granted && leader_) backoff_.on_silence();
   effects.now.push_back(
       Send{from, PreVoteResponse{.ballot = request.ballot,
@@ -133,6 +136,7 @@ void Core::start_prepare(Time now, Effects& effects) {
   fail_forwarded("an election began", effects);
   tell_leadership(effects);
   postpone_election(now);
+  election_at_ += backoff_.candidacy_extension();
   prepare(now, effects);
 }
 
@@ -190,6 +194,7 @@ void Core::on(Time now, NodeId from, const Prepare& request, Effects& effects) {
     tell_leadership(effects);
     postpone_election(now);
   }
+  if (request.ballot >= acceptor_.promised()) addressed_at_ = now;
   acceptor_.on(from, request, held_end(), effects);
 }
 
@@ -212,7 +217,10 @@ void Core::on(Time now, NodeId from, const Promised& response, Effects& effects)
   if (!preparation_->take(from, response)) return;
   // A long answer takes time, so extend the candidacy. A member with less to fetch can still win
   // with a higher ballot.
-  if (role_ == Role::candidate) postpone_election(now);
+  if (role_ == Role::candidate) {
+    postpone_election(now);
+    election_at_ += backoff_.candidacy_extension();
+  }
   if (!preparation_->is_whole(from)) return send_prepare(now, from, effects);
   if (is_leaving()) return leave_the_lead(now, effects);
   // Our own promise must be durable too. Otherwise we would not know after a crash that we had used
@@ -389,7 +397,8 @@ void Core::become_follower(Time now, std::string_view why, Effects& effects) {
 }
 
 void Core::follow(Time now, NodeId leader, Ballot ballot, Effects& effects) {
-  heard_leader_at_ = now;
+  heard_leader_at_ = addressed_at_ = now;
+  held_until_ = Time::min();
   const bool is_new = leader_ballot_ != ballot;
   if (is_new) backoff_.on_new_term(now);
   if (leader != options_.self) {

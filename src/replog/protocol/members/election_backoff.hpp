@@ -18,6 +18,10 @@ class ElectionBackoff {
   void on_silence() { was_silent_ = true; }
   // The leader has died or resigned, so waiting longer would not have helped.
   void on_leader_gone() { is_gone_ = true; }
+  // No quorum has promised in time. From the second such candidacy without a new term on, each
+  // doubles the time of the next.
+  void on_failed_candidacy() { failures_ = std::min(failures_ + 1, doublings_max + 1); }
+  Duration candidacy_extension() const { return base_ * ((1 << std::max(failures_ - 1, 0)) - 1); }
 
   void expect_heartbeat(Time at) { heartbeat_due_at_ = at; }  // `time_never`: none is due.
   void on_heartbeat(Time now) {
@@ -34,6 +38,7 @@ class ElectionBackoff {
     on_trouble(now);
     if (was_silent_ && !is_gone_) silent_terms_ = std::min(silent_terms_ + 1, doublings_max + 1);
     was_silent_ = is_gone_ = false;
+    failures_ = 0;
     heartbeat_due_at_ = time_never;
   }
 
@@ -64,6 +69,7 @@ class ElectionBackoff {
   Time heartbeat_due_at_ = time_never;
   Duration longest_delay_{};
   int silent_terms_ = 0;
+  int failures_ = 0;
   bool was_silent_ = false;
   bool is_gone_ = false;
 };

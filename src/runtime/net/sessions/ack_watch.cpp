@@ -34,9 +34,13 @@ Duration AckWatch::look(Clock::time_point now, const AckFacts& facts) {
   return std::chrono::floor<Duration>(now - unanswered_since_);
 }
 
+std::size_t unacknowledged_bytes(int socket) {
+  int bytes = 0;
+  return ::ioctl(socket, SIOCOUTQ, &bytes) == 0 ? static_cast<std::size_t>(bytes) : 0;
+}
+
 bool read_ack_facts(int socket, AckFacts& facts) {
-  int unacknowledged = 0;
-  if (::ioctl(socket, SIOCOUTQ, &unacknowledged) != 0 || unacknowledged == 0) return false;
+  if (unacknowledged_bytes(socket) == 0) return false;
   tcp_info info{};
   socklen_t size = sizeof info;
   if (::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return false;

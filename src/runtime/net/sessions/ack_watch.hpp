@@ -6,6 +6,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 
 #include "cluster/types.hpp"
 
@@ -34,6 +35,8 @@ class AckWatch {
   Clock::time_point unanswered_since_ = Clock::time_point::max();
 };
 
+// Counts the bytes in the socket, sent or not, that the peer's machine has not acknowledged.
+std::size_t unacknowledged_bytes(int socket);
 // Returns false if everything that was sent has been acknowledged.
 bool read_ack_facts(int socket, AckFacts&);
 

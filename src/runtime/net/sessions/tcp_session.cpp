@@ -11,6 +11,7 @@
 #include "base/reasons/reasons.hpp"
 #include "cluster/text.hpp"
 #include "runtime/net/sessions/host_port.hpp"
+#include "runtime/net/threads/alarm.hpp"
 #include "runtime/net/unix_socket.hpp"
 
 namespace cluster::net {
@@ -125,6 +126,10 @@ bool TcpSession::send(Bytes message) {
     context_.flush_later(shared_from_this());
   }
   return true;
+}
+
+std::size_t TcpSession::bytes_in_transit() const {
+  return queued_bytes() + (is_local() ? 0 : unacknowledged_bytes(socket_.get()));
 }
 
 void TcpSession::close() {
@@ -320,6 +325,7 @@ void TcpSession::on_preamble(const wire::Preamble& preamble) {
 
 void TcpSession::on_frames(ByteView bytes) {
   auto payloads = std::exchange(context_.payloads, {});
+  const std::size_t buffered_before = reader_.buffered_bytes();
   auto outcome = reader_.feed(bytes, payloads);
   context_.counters.frames_received.add(payloads.size());
   for (auto& payload : payloads) {
@@ -330,6 +336,18 @@ void TcpSession::on_frames(ByteView bytes) {
   payloads.clear();
   context_.payloads = std::move(payloads);
   if (!outcome && state_ == State::open) drop_garbage(outcome.error());
+  if (state_ == State::open) watch_incomplete(buffered_before);
+}
+
+// The reader's buffer keeps growing only while one message stays incomplete.
+void TcpSession::watch_incomplete(std::size_t buffered_before) {
+  const std::size_t buffered = reader_.buffered_bytes();
+  if (buffered == 0) return;
+  const Time now = steady_now();
+  if (buffered_before == 0 || buffered < buffered_before) incomplete_since_ = now;
+  if (now - incomplete_since_ < runtime::slow_message_interval) return;
+  incomplete_since_ = now;
+  handler_->on_slow_message(id_);
 }
 
 void TcpSession::flush() {

@@ -45,6 +45,7 @@ class TcpSession : public std::enable_shared_from_this<TcpSession> {
 
   bool send(Bytes message);
   std::size_t queued_bytes() const { return queue_.bytes() + (tls_ ? tls_->unsent().size() : 0); }
+  std::size_t bytes_in_transit() const;
   const runtime::PeerIdentity& peer() const;
   std::string local_host() const;
   void close();
@@ -96,6 +97,7 @@ class TcpSession : public std::enable_shared_from_this<TcpSession> {
   void on_bytes(ByteView);
   void on_preamble(const wire::Preamble&);
   void on_frames(ByteView);
+  void watch_incomplete(std::size_t buffered_before);
 
   // TLS, in tcp_session_tls.cpp.
   Result<void> begin_tls();
@@ -159,6 +161,7 @@ class TcpSession : public std::enable_shared_from_this<TcpSession> {
 
   std::string preamble_;  // The received part of the peer's preamble.
   wire::FrameReader reader_;
+  Time incomplete_since_{};  // When the incomplete message began, or was last reported as slow.
   SendQueue queue_;
   AckWatch acks_;
   bool is_watched_ = false;  // The context checks this session's acknowledgements.

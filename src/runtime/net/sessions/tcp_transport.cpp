@@ -201,6 +201,11 @@ std::size_t TcpTransport::queued_bytes(runtime::SessionId id) const {
   return found == sessions_.end() ? 0 : found->second->queued_bytes();
 }
 
+std::size_t TcpTransport::bytes_in_transit(runtime::SessionId id) const {
+  auto found = sessions_.find(id);
+  return found == sessions_.end() ? 0 : found->second->bytes_in_transit();
+}
+
 void TcpTransport::close(runtime::SessionId id) {
   auto found = sessions_.find(id);
   if (found == sessions_.end()) return;

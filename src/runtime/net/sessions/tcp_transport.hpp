@@ -39,6 +39,7 @@ class TcpTransport final : public runtime::Transport {
   std::string local_host(runtime::SessionId) const override;
   bool send(runtime::SessionId, Bytes message) override;
   std::size_t queued_bytes(runtime::SessionId) const override;
+  std::size_t bytes_in_transit(runtime::SessionId) const override;
   void close(runtime::SessionId) override;
 
   Metrics metrics() const;  // Any thread may call.
