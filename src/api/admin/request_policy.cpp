@@ -29,6 +29,14 @@ constexpr Duration home_poll_silence_max = std::chrono::seconds(20);
 constexpr Duration home_probe_silence_max = std::chrono::seconds(4);
 constexpr Duration home_patience = std::chrono::seconds(10);
 
+// Such a command may wait for a narrow link, and a repetition would need that link too. The master
+// answers by itself if it cannot commit it.
+bool is_large_command(const wire::AdminBody& request) {
+  constexpr std::size_t size_min = 16u << 10;
+  const auto* keys = request.get_if<wire::AskKeys>();
+  return keys != nullptr && keys->command.size() >= size_min;
+}
+
 // Returns how long a live peer may wait before it responds, beyond the time that any request may
 // take.
 Duration wait_of(const wire::AdminBody& request) {
@@ -69,6 +77,7 @@ Duration attempt_of(const wire::AdminBody& request, Duration left) {
   // A new leader holds a probe until its agents are back. Another connection would not help.
   if (is_agent_discovery(request) && requested_wait(request) <= Duration::zero()) return left;
   if (!request.is<wire::AskKeys>()) return attempt_max + wait_of(request);
+  if (is_large_command(request)) return left;
   return std::clamp<Duration>(left / 2, attempt_min, attempt_max + wire::forwarded_commit_max);
 }
 
@@ -88,6 +97,11 @@ Duration silence_of(const wire::AdminBody& request, bool is_at_home) {
 Duration patience_of(const wire::AdminBody& request, bool is_at_home) {
   if (is_agent_discovery(request)) return is_at_home ? home_patience : agent_patience;
   return is_at_home ? agent_patience : silence_max;
+}
+
+Duration pause_after(const wire::AdminBody& request, Errc refusal) {
+  if (refusal != Errc::overloaded || !is_large_command(request)) return {};
+  return std::chrono::seconds(1);
 }
 
 bool is_transient(Errc code) {

@@ -10,6 +10,8 @@ namespace {
 
 // After this time without an answer the client asks another member.
 constexpr Duration answer_timeout = std::chrono::seconds(5);
+// A command gets another second for each of these, or it would be repeated while it is in transit.
+constexpr std::size_t slow_link_bytes_per_second = 128u << 10;
 constexpr Duration wait_max = std::chrono::seconds(60);
 constexpr std::size_t leases_in_answer = 100'000;
 
@@ -134,13 +136,44 @@ void KeyService::ask(const wire::AskKeys& asked, Done done) {
   if (std::holds_alternative<ExpireLease>(command->body)) {
     return done(Error{Errc::invalid_argument, "that a lease has ended is the leader's to say"});
   }
-  const CallOptions call{.timeout = answer_timeout};
   const auto* transaction = std::get_if<Transaction>(&command->body);
   if (transaction && KeysState::is_read_only(*transaction)) {
     return read_keys(command->space, *transaction, counted(std::move(done)));
   }
-  auto waiter = std::make_unique<RemoteWaiter>(counted(std::move(done)));
-  keys_->submit(*std::move(command), call, std::move(waiter));
+  const BulkGate::Command change{asked_, asked.command.size(), command->stamp.session.value()};
+  ++open_;
+  changes_.emplace(change.number, Change{*std::move(command), std::move(done)});
+  carry_out(gate_.on_command(host_.now(), change));
+}
+
+void KeyService::carry_out(const BulkGate::Decisions& decisions) {
+  for (const BulkGate::Pass& pass : decisions.passed) {
+    Change change = std::move(changes_.extract(pass.command.number).mapped());
+    const auto extra = static_cast<int>(pass.command.bytes / slow_link_bytes_per_second);
+    Done done =
+        on_node([this, pass, done = std::move(change.done)](Result<wire::AdminBody> answer) {
+          --open_;
+          if (answer) {
+            carry_out(gate_.on_end(host_.now(), pass, true));
+          } else {
+            // A stopped registry fails each command inside `submit`, so a direct call would
+            // recurse.
+            host_.post(lifeline_.guard(
+                [this, pass] { carry_out(gate_.on_end(host_.now(), pass, false)); }));
+          }
+          done(std::move(answer));
+        });
+    keys_->submit(std::move(change.command),
+                  {.timeout = answer_timeout + std::chrono::seconds(extra)},
+                  std::make_unique<RemoteWaiter>(std::move(done)));
+  }
+  for (const std::uint64_t number : decisions.refused) {
+    --open_;
+    ++refused_;
+    changes_.extract(number).mapped().done(
+        Error{Errc::overloaded,
+              "more large values wait than the members can replicate in time; try again later"});
+  }
 }
 
 void KeyService::read_keys(const std::string& space, const Transaction& transaction, Done done) {

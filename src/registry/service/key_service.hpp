@@ -19,6 +19,7 @@
 #include "api/wire/member_messages.hpp"
 #include "registry/client/remote_keys.hpp"
 #include "registry/key_registry_core.hpp"
+#include "registry/service/bulk_gate.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::registry {
@@ -56,12 +57,17 @@ class KeyService {
     Done done;
     std::shared_ptr<std::optional<WatchEnd>> end = std::make_shared<std::optional<WatchEnd>>();
   };
+  struct Change {
+    KeyCommand command;
+    Done done;
+  };
 
   // Calls `read(const KeysState&)` once this member is up to date. The continuation runs on this
   // thread, not where users' continuations run.
   template <class T, class Read>
   Op<T> read_state(Read, const CallOptions&);
   void ask(const wire::AskKeys&, Done);
+  void carry_out(const BulkGate::Decisions&);
   void read_keys(const std::string& space, const Transaction&, Done);
   void read_in_parts(std::unique_ptr<LongRead>, Done);
   void list(const Bytes& question, Done);
@@ -86,6 +92,8 @@ class KeyService {
   const KeyServiceLimits limits_;
   std::map<WatchId, Poll> polls_;
   std::set<std::pair<Time, WatchId>> deadlines_;  // Deadlines of `polls_`.
+  BulkGate gate_;
+  std::map<std::uint64_t, Change> changes_;  // They wait at the gate, by these numbers.
   std::uint64_t open_ = 0;
   std::uint64_t asked_ = 0;
   std::uint64_t refused_ = 0;
