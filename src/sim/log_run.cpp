@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <functional>
 
 #include "replog/applier.hpp"
 #include "sim/combined/run.hpp"
@@ -9,6 +10,7 @@
 #include "sim/fault_times.hpp"
 #include "sim/keys/key_clients.hpp"
 #include "sim/keys/key_hosts.hpp"
+#include "sim/link_plan.hpp"
 #include "sim/log_cluster.hpp"
 #include "sim/member_plan.hpp"
 #include "sim/paths.hpp"
@@ -35,7 +37,7 @@ struct Plan {
   Duration crash_mean{}, cut_mean{}, writer_mean{}, depose_mean{}, pause_mean{}, drift_mean{},
       disk_error_mean{}, flip_mean{}, stall_mean{}, truncate_mean{}, member_mean{}, second_mean{},
       clock_mean{}, snapshot_mean{}, return_mean{}, fault_time{};
-  Duration profile_mean{};
+  Duration profile_mean{}, narrow_mean{};
   bool has_witnesses = false;
 };
 
@@ -162,6 +164,7 @@ Plan harder_plan_of(const LogRunOptions& options) {
   if (options.workload == WorkloadKind::log && Random(options.seed ^ 0x9f11).chance(1, 3)) {
     plan.profile_mean = milliseconds(600);
   }
+  if (Random(options.seed ^ 0x11e4).chance(1, 4)) plan.narrow_mean = milliseconds(1500);
   Random random(options.seed ^ 0x4a2d);
   if (random.chance(1, 2)) plan.clock_mean = milliseconds(700);
   if (random.chance(1, 2)) plan.snapshot_mean = milliseconds(500);
@@ -217,6 +220,10 @@ class LogRun {
       if (stall.empty() && is_clean()) stall = demand_second();
       if (stall.empty() && is_clean()) stall = profiles_.demand_effect();
       if (stall.empty() && is_clean()) stall = demand_rest(*clients);
+      const bool has_large_value =
+          plan_.narrow_mean != Duration{} && workload_ == WorkloadKind::log;
+      if (stall.empty() && is_clean() && has_large_value)
+        stall = links_.demand_progress(std::bind_front(&LogRun::append_until, this));
     }
     cluster_.count_metrics();
     std::string violation = cluster_.checker().violation().value_or("");
@@ -280,6 +287,7 @@ class LogRun {
     times_.repeat(plan_.depose_mean, [this] { depose(); });
     times_.repeat(plan_.member_mean, [this] { members_.change(); });
     times_.repeat(plan_.profile_mean, [this] { profiles_.change(); });
+    times_.repeat(plan_.narrow_mean, [this] { links_.narrow(victim()); });
     times_.repeat(plan_.writer_mean, [this] { write_as_writer(any_member()); });
     times_.repeat(plan_.disk_error_mean, [this] { any_member().disk.fails = true; });
     times_.repeat(plan_.truncate_mean, [this] {
@@ -526,6 +534,7 @@ class LogRun {
   LogCluster cluster_;
   MemberPlan members_;
   ProfilePlan profiles_{cluster_};
+  LinkPlan links_{cluster_};
   FaultTimes times_{cluster_.world()};
   std::uint64_t writes_ = 0;
 };

@@ -91,6 +91,53 @@ void Network::take_next(Time at, SessionId to) {
   });
 }
 
+void Network::transmit(Duration delay, SessionId to, Bytes message) {
+  Session& session = *find(to);
+  const int end = end_of(to);
+  const bool is_idle = session.queue[end].empty();
+  if (is_idle && !bandwidths_.contains({session.process[1 - end], session.process[end]}))
+    return deliver(world_.now() + delay, to, std::move(message));
+  const std::size_t size = message.size();
+  narrow_bytes_ += size;
+  session.queued_bytes[end] += size;
+  session.queue[end].push_back({std::move(message), size, delay});
+  if (is_idle) transmit_part(to);
+}
+
+// Each part takes at most the interval at which slow messages are reported.
+void Network::transmit_part(SessionId to) {
+  const Session& session = *find(to);
+  const int end = end_of(to);
+  std::size_t bytes = session.queue[end].front().bytes_left;
+  Duration time{};
+  const auto link = bandwidths_.find({session.process[1 - end], session.process[end]});
+  if (link != bandwidths_.end()) {
+    constexpr auto parts_per_second = std::chrono::seconds(1) / runtime::slow_message_interval;
+    bytes = std::min<std::size_t>(bytes, link->second / parts_per_second + 1);
+    time = std::chrono::microseconds(bytes * 1'000'000 / link->second);
+  }
+  world_.after(time, [this, to, bytes] { on_transmitted(to, bytes); });
+}
+
+void Network::on_transmitted(SessionId to, std::size_t bytes) {
+  Session* session = find(to);
+  if (session == nullptr || !session->is_open) return;
+  const int end = end_of(to);
+  std::list<Queued>& queue = session->queue[end];
+  const bool is_lost = is_cut(session->process[1 - end], session->process[end]);
+  session->queued_bytes[end] -= bytes;
+  queue.front().bytes_left -= bytes;
+  const bool is_whole = queue.front().bytes_left == 0;
+  if (is_whole) {
+    if (!is_lost) deliver(world_.now() + queue.front().delay, to, std::move(queue.front().message));
+    queue.pop_front();
+  }
+  if (!queue.empty()) transmit_part(to);
+  SessionHandler* handler = session->handler[end];
+  if (!is_whole && !is_lost && handler != nullptr && !resumes_at(session->process[end]))
+    handler->on_slow_message(to);
+}
+
 SimTransport::SimTransport(Network& network, ProcessId process)
     : network_(network), process_(process) {}
 
@@ -238,12 +285,18 @@ bool SimTransport::send(SessionId id, Bytes message) {
       session.last_arrival[to] = arrival;
     }
     if (is_datagram) {
-      network_.deliver(arrival, other, message);
+      network_.transmit(arrival - world.now(), other, message);
     } else {
       network_.deliver_in_order(arrival, other, message);
     }
   }
   return true;
+}
+
+std::size_t SimTransport::queued_bytes(SessionId id) const {
+  const Network::Session* session = network_.find(id);
+  if (session == nullptr || !session->is_open) return 0;
+  return session->queued_bytes[Network::end_of(Network::other_end(id))];
 }
 
 void SimTransport::close(SessionId id) {

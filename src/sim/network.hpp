@@ -3,11 +3,13 @@
 // On the log's lane a message may be lost, duplicated or delayed (and so reordered) at random. On
 // the other lanes a session behaves like TCP: messages arrive in order, or the session breaks. A
 // partition cuts one direction between two processes; cutting both makes a full partition.
+// A direction can also be narrow: the messages of logs then leave one after another, from a queue.
 #pragma once
 
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -47,7 +49,13 @@ class Network {
 
   void cut(ProcessId from, ProcessId to) { cuts_.emplace(from, to); }
   void mend(ProcessId from, ProcessId to) { cuts_.erase({from, to}); }
-  void heal() { cuts_.clear(); }
+  void narrow(ProcessId from, ProcessId to, std::uint64_t bytes_per_second) {
+    bandwidths_[{from, to}] = bytes_per_second;
+  }
+  void heal() {
+    cuts_.clear();
+    bandwidths_.clear();
+  }
   bool is_cut(ProcessId from, ProcessId to) const { return cuts_.contains({from, to}); }
 
   // Delivers nothing to the process until then.
@@ -60,11 +68,17 @@ class Network {
   // Counts the sessions that the process has opened. With TLS, each would cost a handshake.
   std::uint64_t connections(ProcessId dialer) const;
   std::uint64_t messages() const { return messages_; }
+  std::uint64_t narrow_bytes() const { return narrow_bytes_; }  // Were queued for narrow links.
   std::uint64_t lost() const { return lost_; }
 
  private:
   friend class SimTransport;
 
+  struct Queued {
+    Bytes message;
+    std::size_t bytes_left = 0;
+    Duration delay{};  // The time from the departure of its last byte until its arrival.
+  };
   // Each end has its own id, because both may be in one process.
   struct Session {
     ProcessId process[2];  // Dialer, listener.
@@ -76,6 +90,9 @@ class Network {
     // the session arrives as no message.
     Time last_arrival[2];
     std::deque<std::optional<Bytes>> arriving[2];
+    // These wait for a narrow link to each end.
+    std::list<Queued> queue[2];
+    std::size_t queued_bytes[2] = {0, 0};
   };
 
   static int end_of(runtime::SessionId id) { return static_cast<int>(id.value() % 2); }
@@ -97,16 +114,22 @@ class Network {
   // before. Without a message, the session ends.
   void deliver_in_order(Time at, runtime::SessionId to, std::optional<Bytes> message);
   void take_next(Time at, runtime::SessionId to);
+  // Delivers a message of a log after `delay`, and after its turn on a narrow link.
+  void transmit(Duration delay, runtime::SessionId to, Bytes message);
+  void transmit_part(runtime::SessionId to);
+  void on_transmitted(runtime::SessionId to, std::size_t bytes);
 
   World& world_;
   std::map<ProcessId, Time> paused_;
   std::map<ProcessId, std::uint64_t> connections_;
   std::set<std::pair<ProcessId, ProcessId>> cuts_;
+  std::map<std::pair<ProcessId, ProcessId>, std::uint64_t> bandwidths_;
   std::map<Endpoint, SimTransport*> listeners_;
   std::map<std::uint64_t, Session> sessions_;
   std::uint64_t next_session_ = 1;
   std::uint64_t messages_ = 0;
   std::uint64_t lost_ = 0;
+  std::uint64_t narrow_bytes_ = 0;
 };
 
 // One process's access to the network. It ends with the process.
@@ -127,7 +150,7 @@ class SimTransport final : public runtime::Transport {
                           NodeId member) override;
   const runtime::PeerIdentity& peer(runtime::SessionId) const override { return anyone_; }
   bool send(runtime::SessionId, Bytes) override;
-  std::size_t queued_bytes(runtime::SessionId) const override { return 0; }
+  std::size_t queued_bytes(runtime::SessionId) const override;
   void close(runtime::SessionId) override;
 
  private:

@@ -190,7 +190,7 @@ Paths harder_paths(WorkloadKind workload) {
     case WorkloadKind::proposals:
     case WorkloadKind::keys:
       return {"a disk failed during a snapshot", "a lost directory returned after it was replaced",
-              "a lost directory returned", "a wall clock jumped"};
+              "a lost directory returned", "a link was narrow", "a wall clock jumped"};
     case WorkloadKind::tasks:
       return {"a batch was retried",
               "a disk failed during a snapshot",

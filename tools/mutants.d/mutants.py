@@ -23,6 +23,7 @@ from discovery_mutants import MUTANTS as DISCOVERY_MUTANTS
 from fence_mutants import MUTANTS as FENCE_MUTANTS
 from flow_mutants import MUTANTS as FLOW_MUTANTS
 from graph_mutants import MUTANTS as GRAPH_MUTANTS
+from link_mutants import MUTANTS as LINK_MUTANTS
 from login_mutants import MUTANTS as LOGIN_MUTANTS
 from migration_mutants import MUTANTS as MIGRATION_MUTANTS
 from port_mutants import MUTANTS as PORT_MUTANTS
@@ -483,6 +484,7 @@ MUTANTS += ADVICE_MUTANTS + BACKUP_MUTANTS
 MUTANTS += RECLAIM_MUTANTS
 MUTANTS += RECOVERY_MUTANTS
 MUTANTS += RESTORE_MUTANTS
+MUTANTS += LINK_MUTANTS
 MUTANTS += LOGIN_MUTANTS
 MUTANTS += PROFILE_MUTANTS
 MUTANTS += APPLICATION_MUTANTS
