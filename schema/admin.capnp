@@ -146,6 +146,7 @@ struct MasterStatus {
   failure @24 :Text;
   isDiskFull @25 :Bool;
   secretsKeys @26 :List(Text);
+  forwarder @27 :Text;            # Set by a client, or its node: the follower that forwards it.
 }
 
 struct ApiListener {

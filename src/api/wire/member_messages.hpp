@@ -152,10 +152,12 @@ struct MasterStatus {
   std::string failure{};                        // Why its replica has stopped.
   bool is_disk_full = false;                    // That failure ends when its disk has room.
   std::vector<std::string> secrets_keys{};      // The names of those that it has, the newest first.
+  // The receiver's `admin::Client` sets this to the follower through which it has got the status.
+  std::string forwarder{};
   CLUSTER_FIELDS(self, cluster, term, leader, log_end, applied, digest, agents, frameworks, tasks,
                  jobs, members, version, process, http, missing_keys, format, is_https, apis,
                  knows_await_reader, has_receipts, missing_features, needed_features, now, failure,
-                 is_disk_full, secrets_keys)
+                 is_disk_full, secrets_keys, forwarder)
   friend bool operator==(const MasterStatus&, const MasterStatus&) = default;
 };
 struct MetricsAnswer {
