@@ -434,6 +434,8 @@ class JobReader : public TomlReader {
   Command command(const toml::table& table) {
     Command command;
     command.argv = texts(table, "command");
+    if (table.contains("command") && command.argv.empty())
+      refuse(*table.get("command"), "command is empty");
     command.shell = text(table, "shell");
     if (table.contains("command") && table.contains("shell")) {
       refuse(*table.get("shell"), "both command and shell are set; choose one");

@@ -103,7 +103,6 @@ std::vector<std::string> TomlReader::texts(const toml::table& table, const char*
       refuse(element, std::string(key) + " is a list of strings");
     }
   }
-  if (list.empty()) refuse(*node, std::string(key) + " is empty");
   return list;
 }
 

@@ -368,6 +368,14 @@ TEST_CASE("what is wrong with a job as a whole has a place too", "[jobfile][job_
                        "this job; did you mean 'map'?"));
 }
 
+TEST_CASE("an empty list of earlier stages means no dependency", "[jobfile][job_file]") {
+  const auto job = parse_job("[[stage]]\nname = 'a'\nshell = 'x'\nafter = []", "job.toml");
+
+  REQUIRE(job);
+  CHECK(job->stages.at(0).after.empty());
+  CHECK(refusal_of("command = []").starts_with("job.toml:1:11: command is empty"));
+}
+
 TEST_CASE("a file that cannot be read is refused with the reason", "[jobfile][job_file]") {
   auto directory = JobSpec::read("/");
   REQUIRE_FALSE(directory);
