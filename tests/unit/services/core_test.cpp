@@ -74,6 +74,20 @@ TEST_CASE("an instance without health checks counts after some seconds") {
   CHECK(world.deployment("web") == DeploymentState::succeeded);
 }
 
+TEST_CASE("a new leader counts at once only the instances that have run for long enough") {
+  ServiceWorld world(1, {});
+  world.deploy(world.job("old", "one", 1));
+  world.run(600);
+  world.deploy(world.job("young", "one", 1));
+  world.run(20);
+
+  world.lead();
+  world.step();
+
+  CHECK(world.core->counts("old").at(0).ready == 1);
+  CHECK(world.core->counts("young").at(0).ready == 0);
+}
+
 TEST_CASE("a canary waits for an operator") {
   RunningService world(4, canary());
   REQUIRE(world.deploy(world.job("web", "two", 4), canary()).empty());

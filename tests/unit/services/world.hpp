@@ -117,7 +117,10 @@ struct ServiceWorld {
   }
   TaskStatus status_of(const TaskRecord& task) const {
     TaskStatus status = task.status;
-    if (is_ready(task.key.task)) status.state = TaskState::running;
+    if (!is_ready(task.key.task)) return status;
+    status.state = TaskState::running;
+    status.at =
+        wall - std::chrono::floor<WallTime::duration>(now - running.at(task.key.task).ready_at);
     return status;
   }
   // Counts the ready instances that are wanted: of one version, or of all that clients use.

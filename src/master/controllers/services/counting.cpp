@@ -2,9 +2,20 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/clocks.hpp"
 #include "master/controllers/services/round.hpp"
 
 namespace cluster::services {
+namespace {
+
+// Returns how long the task has had this status at least. Each change of its readiness, and each
+// restart, gives it a new one.
+Duration age_of_status(const TaskStatus& status, WallTime now) {
+  if (status.at == WallTime()) return {};
+  return std::max<Duration>(now - status.at - clock_offset_min, Duration::zero());
+}
+
+}  // namespace
 
 void ServiceCore::on_connection(const AgentId& agent) {
   const TasksOfAgent* its = services_.empty() ? nullptr : state_.tasks_of(agent);
@@ -84,7 +95,8 @@ Instances ServiceCore::count_version(Round& round, const ServiceVersion& version
       known.since = since;
       one.health = Instance::Health::doubtful;
     } else if (is_ready(*status, stage.settings)) {
-      known.since = std::min(since, now);
+      // A new leader has not seen the instance become ready.
+      known.since = since != time_never ? since : now - age_of_status(*status, round.at.wall);
       const Duration healthy_for = version.settings.deployment.healthy_for.value_or(
           is_checked(*status, stage.settings) ? Duration::zero() : tuning_.healthy_for);
       const bool is_proven = now >= known.since + healthy_for;
