@@ -39,8 +39,10 @@ class HolderTest(DamageTest):
         file.write_bytes(rows[::-1])
         os.utime(file, ns=(before.st_atime_ns, before.st_mtime_ns))
 
-        self.assertIn("damaged", self.refused("volumes", "recover", "--force", "--at", point["taken_at"], name))
+        error = self.refused("volumes", "recover", "--force", "--at", point["taken_at"], name)
 
+        self.assertRegex(error, "damaged.*; nothing has changed")
+        self.assertNotIn("may have been applied", error)
         self.assertEqual((self.path(self.used(name)) / "rows").read_bytes(), rows)
         until(lambda: self.states(name) == ["damaged"], 30, "the damage is listed")
 

@@ -83,8 +83,10 @@ Result<ProtectedVolumes> select_recovered(const Call& call, const std::string& n
   return chosen;
 }
 
+// Sets `may_have_changed` unless the restore was refused, or has found damage before its decision.
 Result<wire::RecoveryStatus> recover_one(const VolumeContext& context,
-                                         const wire::RecoverVolumeRequest& request, bool dry_run) {
+                                         const wire::RecoverVolumeRequest& request, bool dry_run,
+                                         bool& may_have_changed) {
   const Call& call = context.call;
   Result<wire::RecoveryStatus> status = wire::RecoveryStatus();
   const auto has_verdict = [&]() -> Result<bool> {
@@ -97,7 +99,11 @@ Result<wire::RecoveryStatus> recover_one(const VolumeContext& context,
   if (auto asked = context.steps.run({{.round = has_verdict}}); !asked) return asked.error();
   if (!status || dry_run) return status;
   const wire::GetVolumeRecovery query{status->key};
+  const bool had_changed = std::exchange(may_have_changed, true);
+  bool is_decided = false;
   const auto has_ended = [&]() -> Result<bool> {
+    const RestoreStep step = status ? status->restore.step : RestoreStep::staging;
+    is_decided |= step == RestoreStep::planned || step == RestoreStep::switching;
     status = call.ask<wire::RecoveryStatus>(query).get();
     if (!status) return status.error();
     return status->has_ended || failure_of_restore(*status) ? Result<bool>(true)
@@ -108,6 +114,7 @@ Result<wire::RecoveryStatus> recover_one(const VolumeContext& context,
   if (auto ended = context.steps.run({{.round = has_ended}}); !ended) return ended.error();
   const auto failure = failure_of_restore(*status);
   if (!failure) return status;
+  if (!is_decided && failure->reason == reasons::backup_damaged) may_have_changed = had_changed;
   return reasons::reworded(*failure, "cannot restore " + request.volume + ": " + failure->context);
 }
 
@@ -228,17 +235,18 @@ Result<void> recover_work(const std::string& name, const RecoverVolumeOptions& g
     context.report({.notices = {"agent " + options.agent + " has no volume with a backup"}});
   std::set<std::pair<std::string, std::string>> restored;
   Result<void> done;
+  bool may_have_changed = false;
   for (const VolumeProtection& one : *chosen) {
     if (restored.contains({one.name, one.id})) continue;
     using Source = wire::ExpectedSource;
     const Source seen = is_on_connected_agent(one, *agents) ? Source::connected : Source::lost;
     const auto request =
         recovery_request(one, options, options.new_name.empty() ? seen : Source::any);
-    auto status = recover_one(context, request, options.dry_run);
+    auto status = recover_one(context, request, options.dry_run, may_have_changed);
     for (std::size_t i = 1;
          i < one.points.size() && !status && may_try_older(status.error(), options.allow_older);
          ++i)
-      status = recover_one(context, request, options.dry_run);
+      status = recover_one(context, request, options.dry_run, may_have_changed);
     // One volume that cannot be restored must not keep the others down.
     if (!status && done) done = status.error();
     if (!status && (status.error().reason == reasons::restore_cancelled ||
@@ -250,8 +258,15 @@ Result<void> recover_work(const std::string& name, const RecoverVolumeOptions& g
     }
     context.report(result_of_recovery(*status, *agents, options));
   }
-  if (done || restored.empty() || options.dry_run) return done;
-  return Error{done.error().code, done.error().context, Outcome::maybe, done.error().reason};
+  if (done || options.dry_run) return done;
+  Error error = std::move(done).error();
+  if (may_have_changed) {
+    error.outcome = Outcome::maybe;
+  } else if (error.reason == reasons::backup_damaged) {
+    error.outcome = Outcome::not_applied;
+    error.context += "; nothing has changed";
+  }
+  return error;
 }
 
 CallKey key_of_recovery(const std::string& name, const RecoverVolumeOptions& options) {
