@@ -1,9 +1,10 @@
 """Trouble in running tasks shows in events, `why` and `doctor`. Drains and kills spare batches where they can."""
 import pathlib
+import subprocess
 import unittest
 from typing import Any
 
-from harness import ClusterTest, until
+from harness import PROGRAM, ClusterTest, until
 
 
 class TroubleTest(ClusterTest):
@@ -34,6 +35,26 @@ class TroubleTest(ClusterTest):
 
     def events(self, kind: str, *filters: str) -> list[dict[str, Any]]:
         return list(self.cluster.json("events", "--kind", kind, *filters))
+
+    def test_a_followed_repeat_has_its_own_task_and_time(self) -> None:
+        order, printed = self.file("fail"), self.file("followed")
+        job = self.cluster.submit(f'name = "twice"\nattempts = 2\nshell = "until rm {order}; do sleep 0.1; done; exit 3"\n')
+        with printed.open("w", encoding="utf-8") as output:
+            follower = self.enterContext(subprocess.Popen(
+                [PROGRAM, "events", "--dir", self.cluster.directory, "--follow", "--job", job, "--kind", "task_failed"],
+                stdout=output))
+        self.addCleanup(follower.kill)
+
+        order.touch()
+        until(lambda: "task_failed" in printed.read_text("utf-8"), 30, "the first failure is printed")
+        order.touch()
+        until(lambda: printed.read_text("utf-8").count("task_failed") == 2, 30, "the second failure is printed")
+
+        [row] = self.events("task_failed", "--job", job)
+        last = printed.read_text("utf-8").splitlines()[-1].split()
+        self.assertNotEqual(row["task"], row["last_task"])
+        self.assertEqual((last[0][:19], last[2]), (row["last_at"][:19], row["last_task"]))
+        self.assertIn(f"last {row['last_task']})", self.output("events", "--job", job))
 
     def test_lost_and_regained_readiness(self) -> None:
         database = self.file("database")

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <charconv>
 #include <csignal>
 #include <cstdio>
 #include <cstring>
@@ -130,13 +131,39 @@ Result<EventHistoryOptions> history_filter(const CliClient& client, const Events
   return filter;
 }
 
+// A row stands for all repeats of an event, under the task and time of the first. This returns the
+// occurrences since the position `after`, as far as the rows describe them.
+std::vector<RecordedEvent> new_occurrences(const std::vector<RecordedEvent>& rows,
+                                           std::uint64_t after) {
+  std::vector<RecordedEvent> found;
+  for (const RecordedEvent& row : rows) {
+    RecordedEvent one = row;
+    one.count = 1;
+    std::uint64_t position = 0;  // That of the first occurrence begins the id.
+    std::from_chars(row.id.data(), row.id.data() + row.id.size(), position);
+    if (row.count == 1 || position > after) found.push_back(one);
+    if (row.count == 1) continue;
+    one.at = row.last_at;
+    one.task = row.last_task;
+    one.message +=
+        (one.message.empty() ? "(" : " (") + std::to_string(row.count) + " times so far)";
+    found.push_back(std::move(one));
+  }
+  std::ranges::stable_sort(found, {}, &RecordedEvent::at);
+  return found;
+}
+
 int follow_history(const Client& client, const EventHistoryOptions& filter, bool json) {
   auto stream = client.monitoring_api().watch_event_history(filter);
+  std::uint64_t position = 0;
   for (bool is_first = true;; is_first = false) {
     const auto history = stream.next().get();
     if (!history) return fail(history.error());
     if (!*history) return 0;
-    const Listing list = list_of((*history)->events);
+    const std::vector<RecordedEvent>& rows = (*history)->events;
+    const Listing list =
+        json || is_first ? list_of(rows) : list_of(new_occurrences(rows, position));
+    position = (*history)->position;
     std::string text = json ? "" : list.table();
     if (!json && !is_first) text.erase(0, text.find('\n') + 1);  // The headings.
     for (std::size_t i = 0; json && i < list.size(); ++i) text += list.json_row(i) + "\n";

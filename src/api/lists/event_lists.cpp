@@ -30,8 +30,9 @@ std::string details_of_event(const RecordedEvent& event) {
     add(", ", "by " + event.actor);
   }
   if (event.count > 1) {
+    const std::string last = event.last_task == event.task ? "" : ", last " + event.last_task;
     add(" ", "(" + std::to_string(event.count) + " times in " + age_text(event.last_at - event.at) +
-                 ")");
+                 last + ")");
   }
   return text;
 }
