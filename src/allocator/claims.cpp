@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "allocator/core.hpp"
+#include "base/check.hpp"
 
 namespace cluster::allocator {
 
@@ -10,6 +11,7 @@ std::optional<ClaimRefusal> Core::claim(const Claim& claim) {
   std::optional<ClaimRefusal> refusal = examine(claim, bag);
   if (refusal || is_empty(bag)) return refusal;
   const AgentSlot agent = agents_.find(claim.agent);
+  CLUSTER_CHECK(agent && agents_[agent].active, "only an active agent is claimed", claim.agent);
   hold(agent, frameworks_.find(claim.framework), claim.account, bag);
   shrunk(agents_[agent]);
   return {};

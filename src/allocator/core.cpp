@@ -4,6 +4,8 @@
 #include <cmath>
 #include <utility>
 
+#include "base/check.hpp"
+
 namespace cluster::allocator {
 Core::Core(const AllocatorOptions& options) : offer_min_(to_bag(options.offer_min, names_)) {}
 
@@ -220,7 +222,11 @@ void Core::leave_role(FrameworkSlot slot) {
 
 void Core::drop_holder(FrameworkSlot slot) {
   const FrameworkEntry& framework = frameworks_[slot];
-  if (!framework.known && framework.agents.empty()) frameworks_.remove(slot);
+  if (framework.known || !framework.agents.empty()) return;
+  CLUSTER_CHECK(!framework.in_order && !framework.in_fresh,
+                "a framework that is forgotten is in no order", framework.id);
+  CLUSTER_CHECK(!framework.role, "a framework that is forgotten has left its role", framework.id);
+  frameworks_.remove(slot);
 }
 
 void Core::set_state(AgentEntry& agent, AgentState state) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "allocator/core.hpp"
+#include "base/check.hpp"
 
 namespace cluster::allocator {
 
@@ -29,6 +30,9 @@ std::vector<Grant> Core::allocate(Time now) {
   // Grants marked frameworks as stale, but have already moved them to their new places.
   for (const FrameworkSlot slot : stale_) frameworks_[slot].stale = false;
   stale_.clear();
+  CLUSTER_CHECK(settled_agents_ + small_agents_ <= active_agents_,
+                "only active agents have something to offer", settled_agents_, small_agents_,
+                active_agents_);
   return grants;
 }
 
@@ -194,11 +198,16 @@ FrameworkSlot Core::first_fresh(AgentSlot agent) {
 Grant Core::grant(AgentSlot agent_slot, FrameworkSlot slot) {
   AgentEntry& agent = agents_[agent_slot];
   FrameworkEntry& framework = frameworks_[slot];
+  CLUSTER_CHECK(agent.is_offered(), "no inactive or kept agent is offered", agent.id);
+  CLUSTER_CHECK(framework.eligible(), "a framework gets offers only while it wants them",
+                framework.id);
 
   ResourceVector bag = part_of(agent, framework);
   if (!is_empty(framework.most)) framework.parts.set(agent_slot, true);
   if (roles_.has_quotas()) reduce(bag.scalars, framework.role);
   std::erase_if(bag.scalars, [](const Amount& amount) { return amount.thousandths <= 0; });
+  CLUSTER_CHECK(!is_empty(bag), "each grant takes something, so a cycle ends", agent.id);
+  CLUSTER_CHECK(covers(agent.free.scalars, bag.scalars), "only what is free is granted", agent.id);
   Grant grant{framework.id, agent.id, to_resources(bag, names_)};
 
   hold(agent_slot, {slot, {}, false}, bag);

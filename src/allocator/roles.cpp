@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/check.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster::allocator {
@@ -25,7 +26,10 @@ RoleSlot Roles::acquire(const std::string& name) {
 void Roles::release(RoleSlot role) {
   while (role) {
     RoleEntry& entry = roles_[role];
+    CLUSTER_CHECK(entry.dependents > 0, "a role is released as often as it was acquired", role);
     if (--entry.dependents > 0) return;
+    CLUSTER_CHECK(!entry.has_quota(), "a role with a quota is kept", entry.id);
+    CLUSTER_CHECK(entry.ports == 0, "a role that is forgotten holds no ports", entry.id);
     const RoleSlot parent = entry.parent;
     roles_.remove(role);
     role = parent;

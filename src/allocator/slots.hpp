@@ -8,6 +8,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "base/check.hpp"
 #include "cluster/types.hpp"
 
 namespace cluster::allocator {
@@ -37,12 +38,14 @@ class Slots {
       free_.pop_back();
     }
     (*this)[slot].id = id;
-    by_id_.emplace(id, slot);
+    const bool is_new = by_id_.emplace(id, slot).second;
+    CLUSTER_CHECK(is_new, "a name has one slot", id);
     return slot;
   }
 
   void remove(Slot slot) {
-    by_id_.erase((*this)[slot].id);
+    const bool was_used = by_id_.erase((*this)[slot].id) == 1;
+    CLUSTER_CHECK(was_used, "a slot is freed once", slot);
     (*this)[slot] = Value();
     free_.push_back(slot);
   }
