@@ -34,7 +34,9 @@ void append_range(std::vector<PositionRange>& ranges, std::uint64_t first, std::
 
 void Index::count(std::uint32_t segment, int by) {
   auto at = uses_.try_emplace(segment, 0).first;
-  if ((at->second += by) == 0) uses_.erase(at);
+  at->second += by;
+  CLUSTER_CHECK(at->second >= 0, "a segment loses only extents that it has", segment);
+  if (at->second == 0) uses_.erase(at);
 }
 
 void Index::put(const Extent& extent) {

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "base/check.hpp"
+
 namespace cluster::replog::journal {
 namespace {
 
@@ -289,6 +291,7 @@ std::string Keeper::new_spare_name() {
 }
 
 Result<void> Keeper::begin_making() {
+  CLUSTER_CHECK(!making_, "one segment is prepared at a time");
   Making making{.name = {}, .file = {}, .bytes = next_bytes_};
   bool is_new = false;
   {
@@ -375,6 +378,7 @@ Result<void> Keeper::give_up(Error why) {
 }
 
 Result<void> Keeper::finish_making() {
+  CLUSTER_CHECK(making_ && making_->zeroed == making_->bytes, "a ready segment is all zero");
   Making making = *std::move(making_);
   making_.reset();
   auto done = making.file->sync();
@@ -384,6 +388,7 @@ Result<void> Keeper::finish_making() {
   last_ += 1;
   fill_reserve();
   std::lock_guard lock(mutex_);
+  CLUSTER_CHECK(ready_.empty() || ready_.back() + 1 == last_, "ready segments have no gap", last_);
   ready_.push_back(last_);
   return {};
 }

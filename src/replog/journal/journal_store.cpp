@@ -204,6 +204,8 @@ void JournalStore::place(GroupHeader& header, std::uint32_t block, std::uint64_t
 // Starts a segment, which begins with the index of the previous one and the configuration. They,
 // the segment's header and the group that found no more room (if any) are one write.
 Result<void> JournalStore::start_segment(GroupWriter* group, GroupHeader* header) {
+  CLUSTER_CHECK((group == nullptr) == contents_.segments.empty(),
+                "only the first segment begins without a commit");
   const std::uint64_t sequence =
       contents_.segments.empty() ? 1 : contents_.segments.rbegin()->first + 1;
   head_.begin();
@@ -354,6 +356,11 @@ Result<void> JournalStore::write_group(GroupHeader& header) {
 }
 
 void JournalStore::publish(const GroupHeader& header) {
+  CLUSTER_CHECK(header.number == last_.number + 1 && header.previous_checksum == last_.checksum,
+                "a group continues the chain", header.number, last_.number);
+  CLUSTER_CHECK(header.block == end_block_, "a group begins where the last one ends", header.block,
+                end_block_);
+  CLUSTER_CHECK(header.state == next_, "readers see the state that is durable", header.number);
   last_ = {header.number, header.checksum, header.blocks, header.first, header.end};
   end_block_ = header.block + header.blocks;
   std::unique_lock lock(contents_.mutex);

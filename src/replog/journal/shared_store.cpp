@@ -201,7 +201,13 @@ Result<void> SharedStore::write(Draft& draft, const std::vector<LogChanges>& all
   changes.front() = PutEntry{summary_entry(next_, summary)};
   changes.push_back(PutEntry{summary_entry(at, summary)});
   changes.push_back(SetChosenEnd{Position(record.end()), 0});
-  if (new_base_ > base_) changes.push_back(TruncatePrefix{Position(new_base_), 0});
+  CLUSTER_CHECK(at + 1 == record.end(), "a summary describes all entries of its commit", at);
+  if (new_base_ > base_) {
+    const std::shared_lock lock(mutex_);
+    CLUSTER_CHECK(new_base_ <= oldest_needed(), "the journal drops nothing that a log needs",
+                  new_base_);
+    changes.push_back(TruncatePrefix{Position(new_base_), 0});
+  }
   if (auto committed = journal_->commit(changes); !committed) {
     failure_ = committed.error();
     return committed;
