@@ -91,6 +91,8 @@ std::vector<std::string> Catalog::expired(
       if (is_complete && is_usable(*time)) usable += 1;
       continue;
     }
+    CLUSTER_CHECK(*time < newest, "only backups before the new one expire", *time, newest);
+    CLUSTER_CHECK(complete >= keep, "enough complete backups stay", complete, keep);
     // A manifest outlives its file, which would otherwise be restored without verification.
     for (const std::string& part : parts_) {
       for (const char* suffix : {"", manifest_suffix}) {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.hpp"
 #include "base/task/backup_policy.hpp"
 
 namespace cluster::protection {
@@ -39,6 +40,12 @@ bool supersedes_backup(const VolumeBackupHistory& history, const StoredVolumeBac
   if (is_elsewhere && history.notes.is_unordered) return false;
   if (newer.generation != 0 && newer.generation < older.generation) return false;
   return newer.bypassed_by == older.bypassed_by;
+}
+
+bool has_intact_backup(const VolumeBackupHistory& history) {
+  return std::ranges::any_of(history.backups, [](const StoredVolumeBackup& one) {
+    return one.state != VolumeBackupState::damaged;
+  });
 }
 
 std::set<std::uint64_t> indispensable_backups(const BackupFacts& facts,
@@ -165,6 +172,12 @@ void expire_backups(VolumeBackupHistory& history, const BackupFacts& facts, std:
     if (backup.bypassed_by == 0 && can_restore_now(facts, backup)) usable += 1;
     has_successor |= !all.notes.is_unordered && is_vouched_for(facts, all, backup);
   }
+  for (const StoredVolumeBackup& backup : all.backups) {
+    CLUSTER_CHECK(!needed.contains(backup.number) || find_backup(history, backup.number) != nullptr,
+                  "an indispensable backup stays", history.volume, backup.number);
+  }
+  CLUSTER_CHECK(has_intact_backup(history) || !has_intact_backup(all),
+                "the last intact backup stays", history.volume);
 }
 
 bool thin_backups(VolumeBackupHistory& history, const BackupFacts& facts, std::uint32_t keep_min) {
@@ -191,6 +204,8 @@ void thin_for_room(VolumeBackupHistory& history, const BackupFacts& facts, const
     if (one->bypassed_by == 0 && can_restore_now(facts, *one)) newer += 1;
   }
   if (oldest == history.backups.end()) return;
+  CLUSTER_CHECK(std::cmp_greater_equal(oldest - history.backups.begin(), spared_backups),
+                "the newest backups never give way", history.volume, oldest->number);
   oldest->is_superseded = true;
   history.expired.push_back(*oldest);
   // A deleted backup becomes the draft of the next one, which frees nothing for tasks.
