@@ -127,6 +127,10 @@ class Client::Impl final : public runtime::SessionHandler {
     if (!is_refusal) finish(at->first, std::move(message->body));
   }
 
+  void on_slow_message(SessionId session) override {
+    if (Link* link = find(session); link != nullptr && link->is_open) note_message(*link);
+  }
+
   void on_close(SessionId session, const Error& why) override {
     if (Link* link = find(session); link != nullptr && !link->is_open) {
       if (link->route.is_detour) return end_detour(*link);
@@ -320,6 +324,7 @@ class Client::Impl final : public runtime::SessionHandler {
     request.check_at = host_.now() + silence_max;
     Link* link = find(request.session);
     if (link == nullptr) return;
+    if (link->note_transit(host_.transport().bytes_in_transit(link->session))) note_message(*link);
     const Duration patience = patience_of(request.body, request.is_at_home);
     if (hangs(*link, patience)) {
       const auto& masters = finder_.candidates();
@@ -383,7 +388,8 @@ class Client::Impl final : public runtime::SessionHandler {
         request.last_problem = problem_of(failure->error);
         request.last_failure = failure->error.code;
         request.may_be_applied |= failure->error.outcome == Outcome::maybe;
-        return retry(request, finder_.on_failure(request.at),
+        const Duration pause = pause_after(request.body, failure->error.code);
+        return retry(request, std::max(pause, finder_.on_failure(request.at)),
                      failure->error.code == Errc::overloaded);
       }
       return finish(id, std::move(failure->error));

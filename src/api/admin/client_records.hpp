@@ -34,6 +34,14 @@ struct ClientLink {
   Endpoint follower{};  // Only for a detour: this master forwards it.
   // The requests of a detour that fails report this.
   Error direct_problem{Errc::timed_out, "no answer"};
+  std::size_t bytes_in_transit = 0;  // As last noted.
+
+  // Returns true if a large request is moving towards the peer, so that a ping waits behind it.
+  bool note_transit(std::size_t bytes) {
+    constexpr std::size_t large_min = 4096;
+    const std::size_t before = std::exchange(bytes_in_transit, bytes);
+    return before >= large_min && bytes < before;
+  }
 };
 
 struct ClientRequest {
