@@ -68,6 +68,8 @@ void Acceptor::on(NodeId from, const Accept& accept, Position chosen_end, Effect
 }
 
 void Acceptor::keep(EntryGroup group, Effects& effects) {
+  CLUSTER_CHECK(group.ballot == promised_, "values are accepted only at the promised ballot",
+                group.ballot, promised_);
   effects.changes.emplace_back(std::in_place_type<PutGroup>, PutGroup{group});
   window_.put_group(std::move(group));
 }

@@ -59,6 +59,7 @@ std::vector<std::uint64_t> Pipeline::withdraw(NodeId member,
       queue_.push_back({std::move(value), origin});
     }
   }
+  CLUSTER_CHECK(!queue_.empty() || queue_bytes_ == 0, "an empty queue has no bytes", queue_bytes_);
   std::sort(withdrawn.begin(), withdrawn.end());
   return withdrawn;
 }
@@ -71,6 +72,7 @@ std::vector<Accept> Pipeline::take(Position chosen_end, std::size_t flight_bytes
     bool has_room = flights_.empty() || (flight_bytes_ + value.cost() <= bytes_max &&
                                          flights_.size() < limits_.flight_entries_max);
     if (!has_room) break;
+    CLUSTER_CHECK(value.cost() <= queue_bytes_, "a queued value was counted", queue_bytes_);
     queue_bytes_ -= value.cost();
     add_flight(value, origin);
   }
@@ -111,6 +113,8 @@ std::vector<Accept> Pipeline::make_accepts(Queue& queue, std::size_t count, Posi
     next_ = next_.plus(size);
     count -= size;
   }
+  CLUSTER_CHECK(flights_.size() == distance(settled_, next_), "each open position has one origin",
+                settled_, next_, flights_.size());
   return accepts;
 }
 
@@ -216,6 +220,8 @@ std::vector<Origin> Pipeline::settle(Position end) {
     flights_.pop_front();
   }
   for (auto& [member, progress] : progress_) progress.held.remove_before(end);
+  CLUSTER_CHECK(!flights_.empty() || flight_bytes_ == 0, "settled values leave no bytes in flight",
+                flight_bytes_);
   return origins;
 }
 

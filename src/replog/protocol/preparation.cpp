@@ -89,6 +89,8 @@ bool Preparation::take(NodeId member, const Promised& response) {
     chosen_end_ = std::max(chosen_end_, settled);
   }
   end_ = std::max(end_, response.next);
+  CLUSTER_CHECK(from_ <= chosen_end_ && chosen_end_ <= end_,
+                "only reported positions count as chosen", from_, chosen_end_, end_);
   next_[member] = response.next;
   if (response.next == response.end) whole_.insert(member);
   return true;

@@ -208,6 +208,10 @@ Time Core::deadline() const {
 }
 
 void Core::finish(Effects& effects) {
+  CLUSTER_CHECK((role_ == Role::leader) == pipeline_.has_value(),
+                "exactly a leader has a pipeline");
+  CLUSTER_CHECK(recorded_chosen_end_ <= chosen_end_, "what is chosen stays chosen",
+                recorded_chosen_end_, chosen_end_);
   // `chosen_end_` is only a hint on the disk. It is written together with other changes and never
   // causes a sync.
   if (!effects.changes.empty() && chosen_end_ > recorded_chosen_end_) {

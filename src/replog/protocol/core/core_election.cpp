@@ -129,6 +129,8 @@ void Core::start_prepare(Time now, Effects& effects) {
     log_.error("cannot be elected: rounds have run out", "highest", highest_);
     return postpone_election(now);
   }
+  CLUSTER_CHECK(ballot > ballot_ && ballot > acceptor_.promised(), "a ballot is used once", ballot,
+                ballot_, acceptor_.promised());
   ballot_ = ballot;
   note_ballot(ballot_);
   role_ = Role::candidate;
@@ -141,6 +143,9 @@ void Core::start_prepare(Time now, Effects& effects) {
 }
 
 void Core::prepare(Time now, Effects& effects) {
+  CLUSTER_CHECK(role_ == Role::candidate || role_ == Role::leader,
+                "a follower asks for no promises");
+  CLUSTER_CHECK(ballot_.member == options_.self, "a member prepares its own ballot", ballot_);
   preparation_.emplace(configuration_, ballot_, chosen_end_);
   prepare_again_at_ = now + options_.heartbeat_interval * 2;
   log_.info("prepares", "ballot", ballot_, "from", chosen_end_);
@@ -245,6 +250,12 @@ void Core::on(Time now, NodeId from, const CampaignNow& request, Effects& effect
 }
 
 void Core::on_prepared(Time now, Effects& effects) {
+  CLUSTER_CHECK(preparation_->ballot() == ballot_, "the promises are for the present ballot",
+                ballot_);
+  CLUSTER_CHECK(preparation_->has_quorum(), "phase 1 ends with a quorum", ballot_);
+  CLUSTER_CHECK(preparation_->is_whole(options_.self), "a ballot in use is durable here", ballot_);
+  CLUSTER_CHECK(preparation_->from() <= chosen_end_, "the promises cover every open position",
+                preparation_->from(), chosen_end_);
   const Preparation preparation = std::move(*preparation_);
   preparation_.reset();
   prepare_again_at_ = time_never;
@@ -277,6 +288,8 @@ void Core::on_prepared(Time now, Effects& effects) {
 }
 
 void Core::start_leading(Time now, Effects& effects) {
+  CLUSTER_CHECK(role_ == Role::candidate, "only a candidate becomes the leader");
+  CLUSTER_CHECK(leader_ballot_ < ballot_, "a term begins once", ballot_);
   role_ = Role::leader;
   quiescence_.reset();
   counters_.terms_led += 1;
@@ -397,6 +410,9 @@ void Core::become_follower(Time now, std::string_view why, Effects& effects) {
 }
 
 void Core::follow(Time now, NodeId leader, Ballot ballot, Effects& effects) {
+  CLUSTER_CHECK(ballot.member == leader, "a leader has its own ballot", leader, ballot);
+  CLUSTER_CHECK(ballot >= leader_ballot_, "no member returns to an earlier term", ballot,
+                leader_ballot_);
   heard_leader_at_ = addressed_at_ = now;
   held_until_ = Time::min();
   const bool is_new = leader_ballot_ != ballot;

@@ -49,7 +49,10 @@ void Core::on_disk_behind(bool is_behind, Effects& effects) {
 }
 
 void Core::send_accepts(std::vector<Accept> accepts, Effects& effects) {
+  CLUSTER_CHECK(role_ == Role::leader, "only a leader proposes");
   for (const Accept& accept : accepts) {
+    CLUSTER_CHECK(accept.ballot == ballot_, "a leader proposes at its own ballot", accept.ballot,
+                  ballot_);
     acceptor_.on(options_.self, accept, chosen_end_, effects);
     for_each_peer([&](NodeId peer) {
       if (!configuration_.is_witness(peer)) effects.now.push_back(Send{peer, accept});
@@ -81,6 +84,7 @@ void Core::on_refusal(Time now, Ballot promised, Effects& effects) {
 }
 
 void Core::settle(Time now, Effects& effects) {
+  CLUSTER_CHECK(role_ == Role::leader, "only a leader counts acceptances");
   // Positions that others report as chosen count like those that our own followers accepted.
   Position end = pipeline_->agreed_end(chosen_end_);
   Position at = pipeline_->settled();
@@ -124,6 +128,7 @@ void Core::settle(Time now, Effects& effects) {
 }
 
 void Core::send_heartbeats(Time now, Effects& effects) {
+  CLUSTER_CHECK(role_ == Role::leader, "only a leader sends heartbeats");
   heartbeat_at_ = now + options_.heartbeat_interval;
   sequence_ += 1;
   told_end_ = chosen_end_;
@@ -190,6 +195,8 @@ void Core::send_again(NodeId peer, Position from, Position end, Effects& effects
   std::vector<LogEntry> entries =
       acceptor_.window().range(from, end, options_.pipeline.accept_bytes_max, next);
   if (entries.empty()) return;
+  CLUSTER_CHECK(end <= pipeline_->next(), "only what was proposed is sent again", end,
+                pipeline_->next());
   if (configuration_.is_witness(peer)) {
     for (LogEntry& entry : entries) entry.value = entry.value.bare();
   }
