@@ -1,4 +1,6 @@
 // Tests a client, two masters and an agent on a simulated network.
+#include <set>
+
 #include "api/admin/client.hpp"
 #include "api/admin/relay/acceptor.hpp"
 #include "api/admin/relay/hub.hpp"
@@ -35,6 +37,33 @@ struct BlackHole final : runtime::SessionHandler {
   void on_close(SessionId, const Error&) override {}
 };
 
+// Answers each request with `Done`, or with a redirect while `leader` returns another master.
+struct CountingAdminLane final : AdminLane {
+  CountingAdminLane(runtime::Host& its_host, Hub::FindLeader find)
+      : host(its_host), leader(std::move(find)) {}
+  void on_open(SessionId, const Endpoint&) override {}
+  void adopt(SessionId session, const runtime::PeerIdentity&, const Endpoint&) override {
+    adopted.insert(session);
+  }
+  bool has(SessionId session) const override { return adopted.contains(session); }
+  void on_message(SessionId session, Bytes bytes) override {
+    wire::AdminMessage response{wire::decode_admin_message(bytes.view())->id, wire::Done{}};
+    if (leader()) {
+      response.body = wire::AdminRedirect{leader()};
+    } else if (response.id != 0) {
+      ++(has(session) ? forwarded : direct);
+    }
+    host.transport().send(session, wire::encode(response));
+  }
+  void on_close(SessionId session, const Error&) override { adopted.erase(session); }
+
+  runtime::Host& host;
+  Hub::FindLeader leader;
+  std::set<SessionId> adopted;
+  int forwarded = 0;
+  int direct = 0;
+};
+
 struct RelayWorld {
   RelayWorld() {
     machine.transport().serve(*machine.transport().listen({"firewall", 1}),
@@ -43,8 +72,19 @@ struct RelayWorld {
                              &hole);
     for (sim::Process* master : {&first, &second}) {
       const std::size_t i = hubs.size();
+      const auto find_leader = [this, i] {
+        return i == leader ? std::nullopt : std::optional(masters[leader]);
+      };
+      const runtime::ListenerId listener = *master->transport().listen(masters[i]);
+      lanes.push_back(std::make_unique<CountingAdminLane>(*master, find_leader));
+      master->transport().serve(listener, runtime::Lane::admin, lanes[i].get());
+      const ClientForwarding forwarding{
+          .admin = lanes[i].get(),
+          .is_present_master = [](const Caller&) { return true; },
+          .take_share =
+              [](const Caller&) { return Result<std::shared_ptr<void>>(std::make_shared<int>()); }};
       hubs.push_back(std::make_unique<Hub>(
-          *master, *master->transport().listen(masters[i]),
+          *master, listener,
           [this, i](const AgentId&, Ticket ticket) {
             ++invitations;
             if (i != leader) return hubs[i]->refuse(ticket, Redirect{masters[leader]});
@@ -52,8 +92,7 @@ struct RelayWorld {
               return hubs[i]->refuse(ticket, Closed{{Errc::unreachable, "away"}});
             agent.connections.attach(leader_address.value_or(masters[i]), ticket, masters[1 - i]);
           },
-          HubLimits(),
-          [this, i] { return i == leader ? std::nullopt : std::optional(masters[leader]); }));
+          HubLimits(), find_leader, forwarding));
     }
   }
   ~RelayWorld() {
@@ -63,10 +102,13 @@ struct RelayWorld {
 
   // Asks the agent, which has advertised this host. Returns how long that took.
   Result<Duration> ask(const std::string& host) {
+    return time_of(client->ask_agent({AgentId("agent"), {host, 1}}, wire::StopAgent{}, 60s));
+  }
+  Result<Duration> ask_leader() { return time_of(client->ask(wire::StopAgent{}, 20s)); }
+  Result<Duration> time_of(Op<wire::AdminBody> request) {
     const Time begun = world.now();
     std::optional<Result<wire::AdminBody>> response;
-    client->ask_agent({AgentId("agent"), {host, 1}}, wire::StopAgent{}, 60s)
-        .then([&](Result<wire::AdminBody> body) { response = std::move(body); });
+    std::move(request).then([&](Result<wire::AdminBody> body) { response = std::move(body); });
     while (!response) REQUIRE(world.step(time_never));
     if (!*response) return response->error();
     return world.now() - begun;
@@ -89,6 +131,7 @@ struct RelayWorld {
   BlackHole hole;
   CountingAgent agent{machine, "agent"};
   CountingAgent stranger{machine, "stranger"};
+  std::vector<std::unique_ptr<CountingAdminLane>> lanes;
   std::vector<std::unique_ptr<Hub>> hubs;
   std::optional<admin::Client> client{std::in_place, laptop, masters};
 };
@@ -144,6 +187,65 @@ TEST_CASE_METHOD(RelayWorld, "an agent that reaches only its home is relayed", "
   client.reset();
   run_for(2s);
   CHECK(agent.closed == 1);
+}
+
+TEST_CASE_METHOD(RelayWorld, "a client uses a follower only while it cannot reach the leader",
+                 "[relay]") {
+  network.cut(sim::ProcessId(4), sim::ProcessId(2));
+  CHECK(ask_leader().value() < 1s);
+  CHECK(ask_leader().value() < 20ms);
+  CHECK(lanes[1]->forwarded == 2);
+  run_for(1s);
+
+  network.heal();
+  REQUIRE(ask_leader());
+  run_for(1s);
+  REQUIRE(ask_leader());
+
+  CHECK(lanes[1]->forwarded == 3);
+  CHECK(lanes[1]->direct == 1);
+}
+
+TEST_CASE_METHOD(RelayWorld, "a client leaves a connection to the leader that has gone silent",
+                 "[relay]") {
+  REQUIRE(ask_leader());
+  network.stall_sessions(sim::ProcessId(4), sim::ProcessId(2), world.now() + 60s);
+
+  CHECK(ask_leader().value() < 5s);
+
+  CHECK(lanes[1]->forwarded == 1);
+}
+
+TEST_CASE_METHOD(RelayWorld, "a follower forwards only to the master that it follows", "[relay]") {
+  network.cut(sim::ProcessId(4), sim::ProcessId(2));
+  REQUIRE(ask_leader());
+
+  leader = 0;
+  run_for(2s);
+
+  CHECK(lanes[1]->adopted.empty());
+  CHECK(ask_leader());
+  CHECK(lanes[0]->direct == 1);
+}
+
+TEST_CASE_METHOD(RelayWorld, "a change that no follower could forward is not applied", "[relay]") {
+  network.cut(sim::ProcessId(4), sim::ProcessId(2));
+  network.cut(sim::ProcessId(1), sim::ProcessId(2));
+
+  const Error error = ask_leader().error();
+
+  CHECK(error.code == Errc::no_leader);
+  CHECK(error.outcome == Outcome::not_applied);
+}
+
+TEST_CASE_METHOD(RelayWorld, "a client that reaches only a follower reaches the agent", "[relay]") {
+  network.cut(sim::ProcessId(4), sim::ProcessId(2));
+
+  CHECK(ask("nobody").value() < 1s);
+  run_for(60s);
+
+  CHECK(ask("nobody"));
+  CHECK(agent.opened == 1);
 }
 
 TEST_CASE_METHOD(RelayWorld, "the agent hears when a relayed client is gone", "[relay]") {

@@ -61,6 +61,11 @@ class GuardedMaster {
                 std::move(token))
         .get();
   }
+  const Endpoint& endpoint() const { return endpoint_; }
+  runtime::Host& host_of(const std::string& principal) {
+    client_of(principal);
+    return connections_[principal]->runtime.host();
+  }
   const std::string& folder() const { return folder_; }
   // Masters know the requests once they have agreed on the newest format of the state.
   Result<wire::AdminBody> ask_when_able(const std::string& principal, const wire::AdminBody& body) {
