@@ -394,7 +394,7 @@ class Client::Impl final : public runtime::SessionHandler {
       }
       return finish(id, std::move(failure->error));
     }
-    if (const auto* status = body.get_if<wire::MasterStatus>()) {
+    if (auto* status = body.get_if<wire::MasterStatus>()) {
       note_route(request, *status);
       if (!request.only && !gate_ && should_ask_another(request, *status))
         return retry(request, Duration::zero());
@@ -404,7 +404,9 @@ class Client::Impl final : public runtime::SessionHandler {
     finish(id, std::move(body));
   }
 
-  void note_route(const Request& request, const wire::MasterStatus& status) {
+  void note_route(const Request& request, wire::MasterStatus& status) {
+    if (const Link* link = find(request.session); link != nullptr && link->route.is_detour)
+      status.forwarder = to_string(link->follower);
     const auto leader = std::ranges::find(status.members, status.leader, &wire::MasterRow::id);
     if (leader != status.members.end() && leader->id != status.self)
       offer_detour(request.at, leader->endpoint);
