@@ -312,6 +312,7 @@ void Holder::change(const std::function<void(HolderState&)>& edit) {
 Result<void> Holder::save() {
   const std::lock_guard lock(file_mutex_);
   const auto key = folder_.read(key_file);
+  if (!key && key.error().code != Errc::not_found) return Error{Errc::storage, key.error().context};
   if (!key || *key != key_)
     return Error{Errc::storage, folder_.path() + " was removed, or has another identity now"};
   return folder_.save(*state());
