@@ -12,7 +12,6 @@
 #include <chrono>
 #include <cstddef>
 #include <ctime>
-#include <map>
 #include <new>
 
 #include "agentlib/process/process_mark.hpp"
@@ -65,22 +64,6 @@ void wait_for_end_of(const KnownLease& known) {
     if (const Time woke_at = time_since_boot(); woke_at > wake_at + oversleep_max)
       sleep_until_boot_time(woke_at + catch_up_time);
   } while (time_since_boot() < known.kill_at.load());
-}
-
-// A process that waits for the disk dies only later, and keeps its children until then.
-void kill_descendants(pid_t supervisor) {
-  std::multimap<pid_t, pid_t> children;
-  for (const pid_t pid : all_processes()) {
-    if (const auto stat = stat_of(pid)) children.emplace(stat->parent, pid);
-  }
-  std::vector<pid_t> found{supervisor};
-  for (std::size_t i = 0; i < found.size(); ++i) {
-    while (const auto child = children.extract(found[i])) {
-      if (child.mapped() == ::getpid()) continue;
-      ::kill(child.mapped(), SIGKILL);
-      found.push_back(child.mapped());
-    }
-  }
 }
 
 [[noreturn]] void run_watchdog(pid_t supervisor, KnownLease& known,

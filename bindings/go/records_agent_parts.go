@@ -33,8 +33,8 @@ type Reservation struct {
 
 // Says why an agent cannot run tasks at present, or should get fewer of them.
 type AgentProblem struct {
-	// "disk", "supervisor", "memory", "scope", "shutdown", "network" or "launches". Readers must
-	// accept others.
+	// "disk" (it is full), "disk_stalled", "disk_failed", "supervisor", "memory", "scope", "shutdown",
+	// "network" or "launches". Readers must accept others.
 	Kind string `json:"kind"`
 	// A text for users: "2 MB are free in /var/lib/cluster".
 	Message string `json:"message"`

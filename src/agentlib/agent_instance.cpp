@@ -443,7 +443,9 @@ CoreOptions AgentInstance::core_options(const AgentOptions& options, FenceOption
           .holder = holder_of_directory(directory),
           .version = options.version,
           .network = network,
-          .fence = std::move(fence)};
+          .fence = std::move(fence),
+          .disks = {.places = {{.directory = directory},
+                               {.directory = directory + "/volumes", .may_be_read_only = true}}}};
 }
 
 AgentInstance::~AgentInstance() {

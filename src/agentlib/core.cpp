@@ -427,6 +427,7 @@ void AgentCore::tell_masters(Time now, Tasks::Told told, Effects& effects) {
 Result<void> AgentCore::on_launch(const Timestamp& at, const TaskSpec& spec, bool ends_with_agent,
                                   Effects& effects) {
   if (stop_ != Stop::no) return Error{Errc::closed, "the agent is being stopped"};
+  if (disk_fault_) return Error{Errc::storage, disk_fault_->message};
   if (auto full = disk_problem()) return Error{Errc::disk_full, full->message};
   Tasks::Told told;
   auto launched = tasks_.launch(at, spec, ends_with_agent, effects, told);
@@ -484,7 +485,20 @@ void AgentCore::on_disk_full(const Timestamp& at, std::string why, Effects& effe
   tell_problems(effects);
 }
 
+void AgentCore::on_disk_fault(const std::optional<runtime::DiskFault>& fault, Effects& effects) {
+  std::optional<AgentProblem> problem;
+  if (fault) {
+    problem = {.kind = fault->has_failed ? wire::problem_disk_failed : wire::problem_disk_stalled,
+               .message = fault->message,
+               .blocks_launches = true};
+  }
+  if (std::exchange(disk_fault_, problem) == problem) return;
+  has_new_condition_ = true;
+  tell_problems(effects);
+}
+
 std::optional<AgentProblem> AgentCore::disk_problem() const {
+  if (disk_fault_) return disk_fault_;
   for (const AgentProblem& problem : problems_) {
     if (problem.kind == "disk" && problem.blocks_launches) return problem;
   }
@@ -495,6 +509,7 @@ std::vector<AgentProblem> AgentCore::all_problems() const {
   std::vector<AgentProblem> all = problems_;
   all.insert(all.end(), options_.network_problems.begin(), options_.network_problems.end());
   if (full_ && disk_problem() == full_) all.push_back(*full_);
+  if (disk_fault_) all.push_back(*disk_fault_);
   fence_.add_problems(all);
   return all;
 }

@@ -14,6 +14,7 @@
 #include "agentlib/tasks.hpp"
 #include "api/model/agent_holder.hpp"
 #include "cluster/logger.hpp"
+#include "runtime/disk_health.hpp"
 
 namespace cluster::agentlib {
 
@@ -38,6 +39,7 @@ struct CoreOptions {
   std::optional<CertificateExpiry> certificate{};
   AgentNetwork network{};
   FenceOptions fence{};
+  runtime::DiskHealthOptions disks{};
 };
 
 class AgentCore {
@@ -87,6 +89,8 @@ class AgentCore {
   void on_shutdown(const Timestamp&, Effects&);
   // The checkpoint was full, so no task is accepted for a while.
   void on_disk_full(const Timestamp&, std::string why, Effects&);
+  // No task is accepted while a disk hangs or fails. None: all disks work.
+  void on_disk_fault(const std::optional<runtime::DiskFault>&, Effects&);
   // False: see `Checkpoint::has_reserve`.
   void set_reserve(bool has_reserve) { has_reserve_ = has_reserve; }
   // These are the calls of executors: see `ExecutorPort`.
@@ -175,6 +179,7 @@ class AgentCore {
   std::vector<AgentProblem> problems_;  // Reported by the launcher.
   std::optional<AgentProblem> full_;    // Set while the checkpoint has no room.
   Time full_until_ = time_never;        // When to try the checkpoint again.
+  std::optional<AgentProblem> disk_fault_;
   // The problems that the master knows from the registration.
   std::vector<AgentProblem> registered_with_;
   // Resources or features have changed since the last request to register.

@@ -32,13 +32,15 @@ AgentDriver::AgentDriver(runtime::Host& host, Launcher& launcher, Prober& prober
 }
 
 std::unique_ptr<AgentDriver::Committer> AgentDriver::make_committer() {
-  return std::make_unique<Committer>(
+  auto committer = std::make_unique<Committer>(
       host_,
       [checkpoint = checkpoint_](const std::vector<Change>& changes) {
         return checkpoint->commit(changes);
       },
       [this](Action action) { perform(std::move(action)); },
       [this](const Error& error) { fail(error); });
+  committer->keep_off_node_thread();
+  return committer;
 }
 
 AgentDriver::~AgentDriver() { executors_.close_all(Error{Errc::unreachable, "the agent stops"}); }
@@ -161,6 +163,7 @@ void AgentDriver::on_task_stages(const TaskKey& key, const std::vector<wire::Tas
 }
 
 void AgentDriver::on_task_ended(const TaskKey& key, const TaskEnd& end) {
+  overdue_.erase(key);
   options_.fence.unfenced.erase(key);  // For the core that follows a full disk.
   if (const TaskRow* row = core_.tasks().find(key); row != nullptr && observers_.on_process_ended) {
     observers_.on_process_ended(*row, end.totals.value_or(TaskTotals()));
@@ -183,6 +186,7 @@ void AgentDriver::perform(Action action) {
 }
 
 void AgentDriver::perform(const Launch& launch) {
+  if (cancel_late_launch(launch.key)) return;
   if (launch.restarts == 0) {
     launcher_.launch(launch.key, launch.spec, launch.ends_with_agent);
   } else {
@@ -209,6 +213,7 @@ void AgentDriver::perform(const GiveSecrets& secrets) {
 void AgentDriver::perform(const AbandonCheck& check) { prober_.abandon(check.key, check.number); }
 
 void AgentDriver::perform(const Forget& forget) {
+  overdue_.erase(forget.key);
   trace_.forget(forget.key);
   launcher_.forget(forget.key);
 }
@@ -262,6 +267,9 @@ void AgentDriver::perform(const Stopped&) {
 void AgentDriver::fail(const Error& error) {
   if (error.code == Errc::disk_full) return pause(error);
   logger_.error("the checkpoint failed; this agent does nothing more", "why", error.message());
+  Effects last;
+  core_.on_disk_fault(runtime::DiskFault{true, "its disk has failed: " + error.message()}, last);
+  for (Action& action : last.now) perform(std::move(action));
   is_over_ = true;
   failure_ = error;
   alarm_->set(time_never);

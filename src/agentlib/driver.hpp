@@ -10,6 +10,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -93,6 +94,7 @@ class AgentDriver final : public LaunchObserver, public ExecutorPort {
   const AgentCore& core() const { return core_; }
   const Endpoint& home() const { return home_; }     // That of the last registration.
   const Error& failure() const { return failure_; }  // Its code is `ok` if there was no failure.
+  const std::optional<runtime::DiskFault>& disk_fault() const { return disks_.fault(); }
   Metrics metrics() const;
 
  private:
@@ -150,6 +152,11 @@ class AgentDriver final : public LaunchObserver, public ExecutorPort {
   void reload();
   void resume(Result<Saved> saved);
 
+  // driver_disks.cpp
+  void on_disk_tick();
+  void note_overdue(const Effects&);
+  bool cancel_late_launch(const TaskKey&);
+
   runtime::Host& host_;
   Launcher& launcher_;
   Prober& prober_;
@@ -160,6 +167,9 @@ class AgentDriver final : public LaunchObserver, public ExecutorPort {
   AgentCore core_;
   std::unique_ptr<Committer> committer_;
   std::unique_ptr<runtime::Alarm> alarm_;
+  runtime::DiskHealth disks_{host_, options_.disks, [this] { return committer_->writing_since(); },
+                             [this] { on_disk_tick(); }};
+  std::set<TaskKey> overdue_;  // These have not ended within their grace period.
   ExecutorLinks executors_;
   LaunchTrace trace_;
   std::map<std::string, std::string>
@@ -185,6 +195,7 @@ void AgentDriver::feed(Input input) {
   if (is_over_ || pause_) return;
   Effects effects;
   input(now(), effects);
+  note_overdue(effects);
   for (Action& action : effects.now) perform(std::move(action));
   committer_->submit(std::move(effects.changes), std::move(effects.then));
   if (is_over_ || pause_) return;

@@ -68,6 +68,8 @@ class Launcher {
   virtual void terminate(const TaskKey&) = 0;
   // Kills everything that belongs to the task: SIGKILL.
   virtual void destroy(const TaskKey&) = 0;
+  // Kills the processes of a task even if a disk hangs. Its end is reported when the disk works.
+  virtual void destroy_without_disk(const TaskKey&) {}
   // Kills a sidecar of a task, which its supervisor then starts again.
   virtual void restart_container(const TaskKey&, const std::string& /*name*/) {}
   // Sets the limits of a running executor to its own resources and `for_tasks`: what its tasks

@@ -285,6 +285,8 @@ Metrics Core::metrics() const {
             parts_.agents.are_losses_suspended() ? 1 : 0),
       gauge("cluster_master_agents_duplicate", "Rejected copies of agents.",
             parts_.agents.duplicate_count()),
+      gauge("cluster_master_agents_disk_faults", "Agents with a disk that hangs or has failed.",
+            parts_.agents.disk_fault_count()),
       gauge("cluster_master_agent_certificates_expiring",
             "Agents whose certificates must be renewed soon.",
             parts_.agents.expiring_certificate_count()),

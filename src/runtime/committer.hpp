@@ -68,6 +68,10 @@ class Committer {
     if (!is_writing_) start();
   }
 
+  // From now on no group is written on the node thread, which thus survives a disk that hangs. Call
+  // it before the first `submit`.
+  void keep_off_node_thread() { post_ = &Host::post_disk; }
+
   bool is_idle() const { return !is_writing_; }
   // The size of everything that was submitted and is not durable yet.
   std::size_t open_bytes() const { return gathered_bytes_ + writing_bytes_; }
@@ -136,8 +140,8 @@ class Committer {
     group_sizes_.add(count);
     started_at_ = host_.now();
     auto finish = lifeline_.guard([this](Result<void> result) { end(std::move(result)); });
-    host_.post_group([&host = host_, write = write_, group = std::move(group),
-                      finish = std::move(finish)]() mutable {
+    (host_.*post_)([&host = host_, write = write_, group = std::move(group),
+                    finish = std::move(finish)]() mutable {
       Result<void> result = (*write)(group);
       host.post([finish = std::move(finish), result = std::move(result)]() mutable {
         finish(std::move(result));
@@ -160,6 +164,7 @@ class Committer {
   }
 
   Host& host_;
+  void (Host::*post_)(Callback) = &Host::post_group;
   Sizes sizes_;
   std::shared_ptr<Write> write_;
   std::function<void(Action)> perform_;

@@ -2,9 +2,11 @@
 // (src/runtime/net), simulation another (src/sim); the same drivers run on both.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <future>
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "cluster/logger.hpp"
@@ -99,6 +101,14 @@ class RuntimeHost {
     std::promise<void> done;
     post_disk([&done] { done.set_value(); });
     done.get_future().wait();
+  }
+
+  // Begins a small write with a sync on the file system of the directory, for which no other work
+  // waits. When it has ended, `result` changes from `probe_pending` to 0 or an errno.
+  static constexpr int probe_pending = -1;
+  virtual void probe_disk(const std::string& /*directory*/,
+                          const std::shared_ptr<std::atomic<int>>& result) {
+    *result = 0;
   }
 
   // Runs the user's continuations.

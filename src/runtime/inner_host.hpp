@@ -35,6 +35,10 @@ class InnerHost final : public Host {
   void finish_background() override { outer_.finish_background(); }
   void post_group(Callback group) override { outer_.post_group(std::move(group)); }
   void finish_groups() override { outer_.finish_groups(); }
+  void probe_disk(const std::string& directory,
+                  const std::shared_ptr<std::atomic<int>>& result) override {
+    outer_.probe_disk(directory, result);
+  }
   const std::shared_ptr<Executor>& delivery() const override { return delivery_; }
   std::unique_ptr<Alarm> make_alarm(std::function<void()> on_wake) override {
     return outer_.make_alarm(std::move(on_wake));

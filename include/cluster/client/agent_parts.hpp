@@ -40,8 +40,8 @@ struct AgentLabelChange {
 
 // Says why an agent cannot run tasks at present, or should get fewer of them.
 struct AgentProblem {
-  // "disk", "supervisor", "memory", "scope", "shutdown", "network" or "launches". Readers must
-  // accept others.
+  // "disk" (it is full), "disk_stalled", "disk_failed", "supervisor", "memory", "scope",
+  // "shutdown", "network" or "launches". Readers must accept others.
   std::string kind{};
   std::string message{};  // A text for users: "2 MB are free in /var/lib/cluster".
   // True if launches would fail; the master then offers none of the agent's resources. Otherwise

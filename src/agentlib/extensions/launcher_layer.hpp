@@ -30,6 +30,7 @@ class LauncherLayer : public Launcher, protected LaunchObserver {
   }
   void terminate(const TaskKey& key) override { inner_->terminate(key); }
   void destroy(const TaskKey& key) override { inner_->destroy(key); }
+  void destroy_without_disk(const TaskKey& key) override { inner_->destroy_without_disk(key); }
   void restart_container(const TaskKey& key, const std::string& name) override {
     inner_->restart_container(key, name);
   }

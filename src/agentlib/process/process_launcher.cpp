@@ -160,6 +160,16 @@ void ProcessLauncher::destroy(const TaskKey& key) {
   loop_.give([this, key] { signal(key, destroy_signal); });
 }
 
+// The supervisor may be blocked too. It stays, and records the end later.
+void ProcessLauncher::destroy_without_disk(const TaskKey& key) {
+  std::unique_lock lock(supervisors_mutex_);
+  const auto found = supervisors_.find(key);
+  if (found == supervisors_.end()) return;
+  const ProcessMark supervisor = found->second;
+  lock.unlock();
+  if (is_alive(supervisor)) kill_descendants(supervisor.pid);
+}
+
 // Its supervisor learns of the end, and kills the rest of the container.
 void ProcessLauncher::restart_container(const TaskKey& key, const std::string& name) {
   loop_.give([this, key, name] {
@@ -283,6 +293,10 @@ void ProcessLauncher::attach(const TaskKey& key, Run& run, const ProcessMark& su
     return settle(key, run);
   }
   run.phase = Phase::running;
+  {
+    const std::lock_guard lock(supervisors_mutex_);
+    supervisors_[key] = supervisor;
+  }
   outputs_.begin(key);
   watch(key, run, pidfd);
   const std::string directory = run_directory(options_.directory, key);
@@ -345,20 +359,19 @@ void ProcessLauncher::end_with_results(const TaskKey& key, Run& run, TaskEnd how
   if (how.exit != TaskExit{} || !how.reason.empty() || run.was_told_to_end)
     return end(key, run, std::move(how));
   const std::string sandbox = sandbox_directory(options_.directory, key);
-  // The record of the exit may have survived a power loss that has emptied these files.
+  SuccessFacts facts{.has_outputs = run.has_outputs};
   if (run.has_outputs || run.is_of_job) {
     const auto mark = read_mark(run_directory(options_.directory, key), supervisor_file);
     const auto has_result = [&] {
       return ::access((sandbox + "/" + result_file).c_str(), F_OK) == 0;
     };
-    if (mark && mark->boot != boot_id() && (run.has_outputs || with_file_access(has_result))) {
-      return end(key, run,
-                 {.reason = reason_machine_restarted,
-                  .message = "its machine was restarted before its results were stored"});
-    }
+    facts.is_of_earlier_boot = mark && mark->boot != boot_id();
+    facts.has_result = facts.is_of_earlier_boot && with_file_access(has_result);
   }
+  const AfterSuccess step = step_after_success(facts);
+  if (step == AfterSuccess::lose) return end(key, run, end_with_lost_results());
   if (run.is_of_job) add_result(sandbox, how);
-  if (!how.reason.empty() || !run.has_outputs) return end(key, run, std::move(how));
+  if (!how.reason.empty() || step == AfterSuccess::report) return end(key, run, std::move(how));
   run.phase = Phase::sealing;
   run.preparation = ++last_preparation_;
   run.preparer = start_worker([this, key, id = run.preparation,
@@ -436,6 +449,10 @@ void ProcessLauncher::fail(const TaskKey& key, Run& run, std::string reason, std
 
 void ProcessLauncher::end(const TaskKey& key, Run& run, TaskEnd how) {
   run.phase = Phase::ended;
+  {
+    const std::lock_guard lock(supervisors_mutex_);
+    supervisors_.erase(key);
+  }
   const bool is_success = how.exit == TaskExit{} && how.reason.empty();
   run.has_failed = !is_success && (!run.was_told_to_end || !run.disk_problem.empty());
   tell_stages(key, run);

@@ -15,6 +15,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <set>
 #include <stop_token>
@@ -71,6 +72,7 @@ class ProcessLauncher final : public Launcher {
                std::uint32_t restarts) override;
   void terminate(const TaskKey& key) override;
   void destroy(const TaskKey& key) override;
+  void destroy_without_disk(const TaskKey& key) override;
   void restart_container(const TaskKey& key, const std::string& name) override;
   void set_limits(const TaskKey& key, const Bytes& spec, const Resources& for_tasks) override;
   void forget(const TaskKey& key) override;
@@ -213,6 +215,9 @@ class ProcessLauncher final : public Launcher {
   std::list<std::jthread> lookups_;  // They resolve images. Only the node thread uses the list.
   std::map<TaskKey, Run> runs_;      // Destroyed before `files_`, which their threads use.
   std::map<std::uint64_t, TaskKey> watched_;  // By the loop's tokens.
+  // The node thread reads these too, because a disk may block the launcher's thread.
+  std::map<TaskKey, ProcessMark> supervisors_;
+  std::mutex supervisors_mutex_;
   std::uint64_t last_preparation_ = 0;
   std::set<TaskKey> starting_;  // Containers of these run, and their commands do not yet.
   std::map<TaskKey, SecretTexts> secrets_;  // Only in memory.

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <map>
 #include <string_view>
 
 #include "base/files/record_fields.hpp"
@@ -115,6 +116,22 @@ bool kill_cgroups(const std::vector<std::string>& directories) {
     }
   }
   return was_empty;
+}
+
+// A process that waits for the disk dies only later, and keeps its children until then.
+void kill_descendants(pid_t ancestor) {
+  std::multimap<pid_t, pid_t> children;
+  for (const pid_t pid : all_processes()) {
+    if (const auto stat = stat_of(pid)) children.emplace(stat->parent, pid);
+  }
+  std::vector<pid_t> found{ancestor};
+  for (std::size_t i = 0; i < found.size(); ++i) {
+    while (const auto child = children.extract(found[i])) {
+      if (child.mapped() == ::getpid()) continue;
+      ::kill(child.mapped(), SIGKILL);
+      found.push_back(child.mapped());
+    }
+  }
 }
 
 }  // namespace cluster::agentlib

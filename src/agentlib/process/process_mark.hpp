@@ -44,5 +44,7 @@ std::vector<pid_t> all_processes();
 
 // Kills all processes in these cgroups. Returns true if there were none.
 bool kill_cgroups(const std::vector<std::string>& directories);
+// Kills all descendants of the process, except the caller. It touches no disk.
+void kill_descendants(pid_t ancestor);
 
 }  // namespace cluster::agentlib

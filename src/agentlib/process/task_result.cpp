@@ -14,6 +14,7 @@
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/container/subordinate_ids.hpp"
 #include "agentlib/files/file_access.hpp"
+#include "agentlib/health/task_policy.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/files/file_records.hpp"
 #include "base/files/own_tree.hpp"
@@ -180,6 +181,18 @@ class OutputSealer {
 };
 
 }  // namespace
+
+// The record of the exit may have survived a power loss that has emptied the task's files.
+AfterSuccess step_after_success(const SuccessFacts& facts) {
+  if (facts.is_of_earlier_boot && (facts.has_outputs || facts.has_result))
+    return AfterSuccess::lose;
+  return facts.has_outputs ? AfterSuccess::seal : AfterSuccess::report;
+}
+
+TaskEnd end_with_lost_results() {
+  return {.reason = reason_machine_restarted,
+          .message = "its machine was restarted before its results were stored"};
+}
 
 void add_result(const std::string& sandbox, TaskEnd& end) {
   const auto read = [&] { return read_result(sandbox, end.data); };

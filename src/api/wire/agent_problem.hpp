@@ -17,6 +17,9 @@ inline constexpr std::string_view dropped_unclear = "agent";
 inline constexpr std::string_view dropped_source = "source";
 
 inline constexpr const char* problem_network = "network";  // An agent's probes find this kind.
+// An agent finds these kinds with its directory or that of its volumes.
+inline constexpr const char* problem_disk_stalled = "disk_stalled";
+inline constexpr const char* problem_disk_failed = "disk_failed";
 // An agent with fencing reports these kinds.
 inline constexpr const char* problem_fenced = "fenced";      // Its lease has expired.
 inline constexpr const char* problem_unfenced = "unfenced";  // A task does not obey the lease.
@@ -30,5 +33,9 @@ inline constexpr const char* problem_refused = "refused";    // It is gone, but 
 inline constexpr const char* problem_outdated = "outdated";  // It is refused for its release.
 
 using cluster::AgentProblem;
+
+inline bool is_disk_fault(const AgentProblem& problem) {
+  return problem.kind == problem_disk_stalled || problem.kind == problem_disk_failed;
+}
 
 }  // namespace cluster::wire

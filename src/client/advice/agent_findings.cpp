@@ -119,6 +119,12 @@ AdvisedStep step_for_unhealthy(const std::string& agent, const std::string& kind
   if (kind == "disk")
     return advised({.kind = RemedyKind::free_space, .agent = agent},
                    "Make room on its disk: it goes on by itself");
+  if (kind == wire::problem_disk_stalled)
+    return advised(repair, "Check that disk: `dmesg` on its machine",
+                   "It returns by itself. Tasks that write to volumes wait for it.");
+  if (kind == wire::problem_disk_failed)
+    return advised(repair, "Repair or replace that disk, and restart its node",
+                   "`dmesg` on its machine says more.");
   if (kind == "supervisor") return advised(repair, "Install the program again on its machine");
   if (kind == "registry")
     return advised(repair, "Check the registry and `--registry-auth`",

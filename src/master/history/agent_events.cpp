@@ -11,6 +11,9 @@ namespace {
 
 constexpr const char* kind_disconnected = "agent_disconnected";
 constexpr const char* kind_returned = "agent_returned";
+constexpr const char* kind_disk_stalled = "agent_disk_stalled";
+constexpr const char* kind_disk_failed = "agent_disk_failed";
+constexpr const char* kind_disk_recovered = "agent_disk_recovered";
 constexpr std::size_t events_per_entry_max = 500;
 
 }  // namespace
@@ -20,13 +23,19 @@ AgentEvents::AgentEvents(const ClusterState& state) : state_(state) {
     return std::tuple(row.revision, row.last_at, row.first.kind == kind_returned);
   };
   std::map<std::string, const EventRecord*> latest;
+  std::map<std::string, const EventRecord*> latest_of_disk;
   for (const auto& [key, row] : state.events()) {
-    if (row.first.kind != kind_disconnected && row.first.kind != kind_returned) continue;
-    const EventRecord*& known = latest[row.first.agent];
+    const bool is_of_disk = row.first.kind.starts_with("agent_disk_");
+    if (!is_of_disk && row.first.kind != kind_disconnected && row.first.kind != kind_returned)
+      continue;
+    const EventRecord*& known = (is_of_disk ? latest_of_disk : latest)[row.first.agent];
     if (known == nullptr || order_of(*known) < order_of(row)) known = &row;
   }
   for (const auto& [agent, row] : latest) {
     if (row->first.kind == kind_disconnected) absent_.emplace(agent);
+  }
+  for (const auto& [agent, row] : latest_of_disk) {
+    if (row->first.kind != kind_disk_recovered) disk_faults_[AgentId(agent)] = row->first.kind;
   }
   for (const auto& [since, agent] : state.unreachable_agents()) absent_.insert(agent);
 }
@@ -42,6 +51,16 @@ void AgentEvents::on_present(const AgentId& id, WallTime at) {
   if (const AgentRecord* agent = state_.find(id)) add(*agent, at, kind_returned, "");
 }
 
+void AgentEvents::on_disk(const AgentId& id, WallTime at, const wire::AgentProblem* fault) {
+  if (fault == nullptr && disk_faults_.erase(id) == 0) return;
+  const AgentRecord* agent = state_.find(id);
+  if (agent == nullptr) return;
+  if (fault == nullptr) return add(*agent, at, kind_disk_recovered, "");
+  const char* kind =
+      fault->kind == wire::problem_disk_failed ? kind_disk_failed : kind_disk_stalled;
+  if (std::exchange(disk_faults_[id], kind) != kind) add(*agent, at, kind, fault->message.c_str());
+}
+
 void AgentEvents::add(const AgentRecord& agent, WallTime at, const char* kind,
                       const char* message) {
   EventFacts& event = pending_.emplace_back(registry::event_about(agent));
@@ -52,6 +71,8 @@ void AgentEvents::add(const AgentRecord& agent, WallTime at, const char* kind,
 
 void AgentEvents::flush(Effects& effects) {
   std::erase_if(absent_, [this](const AgentId& id) { return state_.find(id) == nullptr; });
+  std::erase_if(disk_faults_,
+                [this](const auto& one) { return state_.find(one.first) == nullptr; });
   RecordEvents batch;
   for (EventFacts& event : std::exchange(pending_, {})) {
     batch.events.push_back(std::move(event));

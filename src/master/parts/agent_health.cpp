@@ -49,6 +49,11 @@ void AgentHealth::launch_failed(const TaskStatus& status, const std::string& own
 
 bool AgentHealth::is_blocked(Time now) const { return is_paused(now) || says_blocked(); }
 
+const wire::AgentProblem* AgentHealth::disk_fault() const {
+  const auto found = std::ranges::find_if(reported_, wire::is_disk_fault);
+  return found == reported_.end() ? nullptr : &*found;
+}
+
 std::string AgentHealth::caution(bool hides_tasks) const {
   if (failures_ > 0 && hides_tasks) return shared_message({.kind = problem_launches});
   if (failures_ > 0) return "the last launch on it failed: " + why_;

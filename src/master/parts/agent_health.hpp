@@ -39,6 +39,8 @@ class AgentHealth {
 
   // True if no resources of the agent may be offered.
   bool is_blocked(Time now) const;
+  // Returns the agent's report of a disk that hangs or has failed, or null.
+  const wire::AgentProblem* disk_fault() const;
   // Says why other agents are preferable although this one may be offered; empty if they are not.
   std::string caution(bool hides_tasks = false) const;
   // Returns all problems, for people.

@@ -129,6 +129,7 @@ void Agents::on(Timestamp at, const AgentId& id, const wire::AgentCondition& con
   agents_.at(id).health.report(condition.problems, at.now);
   parts_.activity.on_agent(id);
   health_changed(at, id, effects);
+  check_disk(at, id, agents_.at(id), effects);  // An agent whose checkpoint has failed leaves now.
 }
 
 void Agents::health_changed(Timestamp at, const AgentId& id, Effects& effects) {

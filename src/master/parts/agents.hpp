@@ -91,6 +91,7 @@ class Agents {
   std::size_t connected_count() const { return connected_.size(); }
   std::size_t silent_count() const { return losses_.census().silent; }
   std::size_t duplicate_count() const { return claims_.rejected_count(); }
+  std::size_t disk_fault_count() const;
   bool are_losses_suspended() const { return is_suspended_; }
   // True while a `ResumeTasks` command is in progress.
   bool is_resuming_tasks() const { return resumptions_ > 0; }
@@ -158,6 +159,9 @@ class Agents {
                                Effects&);
   void forget_refusals(Time now);
   void on_outdated(Timestamp, const AgentId&);
+
+  // agents_disks.cpp
+  void check_disk(Timestamp, const AgentId&, const Agent&, Effects&);
 
   // agents_fencing.cpp
   void forget_leases(Time now);

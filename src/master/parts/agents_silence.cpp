@@ -87,6 +87,7 @@ void Agents::check_silence(Timestamp at, Effects& effects) {
   std::vector<SessionId> silent;
   for (auto& [id, link] : agents_) {
     health_changed(at, id, effects);  // A pause may have ended.
+    check_disk(at, id, link, effects);
     if (may_await_admission(link, at.now)) continue;
     if (is_silent(link, at.now)) {
       const auto silence = std::chrono::floor<WallTime::duration>(at.now - link.last_message);

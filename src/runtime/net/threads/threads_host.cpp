@@ -1,8 +1,13 @@
 #include "runtime/net/threads/threads_host.hpp"
 
+#include <fcntl.h>
 #include <openssl/rand.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
+#include <array>
+#include <cerrno>
 #include <chrono>
 #include <utility>
 
@@ -27,6 +32,17 @@ namespace {
 constexpr int steps_aside = 10;
 // A callback may pass an object between the node and delivery threads a few times.
 constexpr int flushes_max = 4;
+
+// A new access time is a write that needs no free space and leaves no file. Returns 0 or an errno.
+int touch_and_sync(const std::string& directory) {
+  const int file = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (file < 0) return errno;
+  const std::array<timespec, 2> times{timespec{0, UTIME_NOW}, timespec{0, UTIME_OMIT}};
+  int error = ::futimens(file, times.data()) == 0 ? 0 : errno;
+  if (::fsync(file) != 0 && error != EROFS) error = errno;
+  ::close(file);
+  return error;
+}
 
 }  // namespace
 
@@ -112,6 +128,13 @@ void ThreadsHost::stop() {
   if (own_delivery_) own_delivery_->stop();
   if (lent_delivery_) lent_delivery_->finish();
   host_port_.reset();
+}
+
+// The thread is detached, because it may never return.
+void ThreadsHost::probe_disk(const std::string& directory,
+                             const std::shared_ptr<std::atomic<int>>& result) {
+  const auto probe = [directory, result] { *result = touch_and_sync(directory); };
+  if (!start_detached_thread("cluster-probe", probe)) *result = EAGAIN;
 }
 
 void ThreadsHost::post_group(Callback group) {

@@ -41,6 +41,8 @@ class ThreadsHost final : public runtime::Host {
   std::shared_ptr<runtime::WorkQueue> make_queue(runtime::WorkKind kind) override {
     return queues_.make(kind);
   }
+  void probe_disk(const std::string& directory,
+                  const std::shared_ptr<std::atomic<int>>& result) override;
   void post_group(Callback group) override;
   void finish_groups() override;
   const std::shared_ptr<Executor>& delivery() const override { return delivery_; }
