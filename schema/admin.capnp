@@ -56,6 +56,7 @@ struct SummaryAnswer {
   tasks @3 :List(StateCount);
   jobs @4 :List(StateCount);
   utilization @5 :ResourceUtilization;
+  diskProblems @6 :List(Text);
 }
 
 struct GetJob {
@@ -147,6 +148,7 @@ struct MasterStatus {
   isDiskFull @25 :Bool;
   secretsKeys @26 :List(Text);
   forwarder @27 :Text;            # Set by a client, or its node: the follower that forwards it.
+  diskProblem @28 :Text;
 }
 
 struct ApiListener {

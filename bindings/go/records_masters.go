@@ -52,6 +52,8 @@ type MasterInfo struct {
 	NeededFeatures []string `json:"needed_features"`
 	// Its clock minus this client's. 0: under 2 s, or unknown.
 	ClockOffsetSeconds int64 `json:"clock_offset_seconds"`
+	// Says that its disk hangs or has failed. Empty: it works.
+	DiskProblem string `json:"disk_problem"`
 }
 
 type MasterListOptions struct {

@@ -22,6 +22,8 @@ type ClusterStatus struct {
 	// By state.
 	Jobs        map[string]uint64   `json:"jobs"`
 	Utilization ResourceUtilization `json:"utilization"`
+	// Names the masters, and the first ten agents, with a disk that hangs or has failed.
+	DiskProblems []string `json:"disk_problems"`
 }
 
 type ClusterStatusOptions struct {

@@ -26,7 +26,7 @@ groups:
           summary: A master has {{ $value }} damaged entries that are not repaired
           description: Its disk returns other data than was written. Replace it before others fail too.
       - alert: ClusterDiskStalled
-        expr: cluster_log_disk_stalled == 1
+        expr: cluster_log_disk_stalled == 1 or cluster_master_disk_fault == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -73,6 +73,12 @@ groups:
         annotations:
           summary: Two agents have the same id
           description: The copy is rejected. `cluster doctor` names both.
+      - alert: ClusterAgentDiskFault
+        expr: max(cluster_master_agents_disk_faults) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: The disks of {{ $value }} agents hang or have failed
+          description: They get no tasks. `cluster doctor` names them.
       - alert: ClusterLaunchesFail
         expr: sum(increase(cluster_master_task_ends_total{state="dropped"}[10m])) > 10
         labels: {severity: warning}

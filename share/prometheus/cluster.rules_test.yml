@@ -103,6 +103,29 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: cluster_master_agents_disk_faults{process="master-1"}
+        values: 0x5 2x5
+      - series: cluster_master_disk_fault{process="master-1"}
+        values: 0x5 1x5
+    alert_rule_test:
+      - {eval_time: 5m, alertname: ClusterAgentDiskFault, exp_alerts: []}
+      - {eval_time: 5m, alertname: ClusterDiskStalled, exp_alerts: []}
+      - eval_time: 9m
+        alertname: ClusterAgentDiskFault
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: The disks of 2 agents hang or have failed
+              description: They get no tasks. `cluster doctor` names them.
+      - eval_time: 9m
+        alertname: ClusterDiskStalled
+        exp_alerts:
+          - exp_labels: {severity: critical, process: master-1}
+            exp_annotations:
+              summary: The disk of a master does not finish any write
+
+  - interval: 1m
+    input_series:
       - series: cluster_service_instances_ready{service="db"}
         values: 1x5 0x25
       - series: cluster_service_instances_desired{service="db"}

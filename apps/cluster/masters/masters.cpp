@@ -14,7 +14,8 @@ namespace {
 
 constexpr Duration master_response_max = std::chrono::seconds(3);
 
-Cell feature_problem(const MasterInfo& master) {
+Cell problem_of_master(const MasterInfo& master) {
+  if (!master.disk_problem.empty()) return master.disk_problem;
   if (master.needed_features.empty()) return Cell::none("");
   return fmt::format("lacks features in use: {}", fmt::join(master.needed_features, ", "));
 }
@@ -43,7 +44,7 @@ Listing master_list(const std::vector<MasterInfo>& masters) {
               status.leader == status.id && status.id ? "leader" : "follower", number(status.term),
               status.leader ? number(status.leader.value()) : Cell::none(), number(status.log_end),
               number(status.applied), to_hex(ClusterUid(status.digest)), Cell::number(status.pid),
-              status.version, feature_problem(status)});
+              status.version, problem_of_master(status)});
   }
   return list;
 }

@@ -66,6 +66,8 @@ std::string table_of(const ClusterStatus& summary) {
   text += capacity_line(summary, "cpus", "") + capacity_line(summary, "mem", " MiB");
   text += fmt::format("tasks    {}\n", counts_text(summary.tasks));
   text += fmt::format("jobs     {}\n", counts_text(summary.jobs));
+  for (const std::string& problem : summary.disk_problems)
+    text += fmt::format("problem  {}; see `cluster doctor`\n", for_terminal(problem));
   if (!leader.needed_features.empty())
     text += fmt::format("problem  the leader lacks features in use: {}; see `cluster doctor`\n",
                         fmt::join(leader.needed_features, ", "));
@@ -97,6 +99,7 @@ std::string summary_json(const ClusterStatus& summary) {
   root["tasks"] = summary.tasks;
   root["jobs"] = summary.jobs;
   if (!leader.needed_features.empty()) root["needed_features"] = leader.needed_features;
+  if (!summary.disk_problems.empty()) root["disk_problems"] = summary.disk_problems;
   return dump_json(root, 2) + "\n";
 }
 

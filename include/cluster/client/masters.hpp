@@ -50,10 +50,11 @@ struct MasterInfo {
   std::vector<std::string> missing_features{};     // Its program was built without these.
   std::vector<std::string> needed_features{};      // Stored objects use these of the missing ones.
   std::int64_t clock_offset_seconds =
-      0;  // Its clock minus this client's. 0: under 2 s, or unknown.
+      0;                       // Its clock minus this client's. 0: under 2 s, or unknown.
+  std::string disk_problem{};  // Says that its disk hangs or has failed. Empty: it works.
   CLUSTER_FIELDS(endpoint, is_up, problem, id, cluster, is_leader, leader, term, log_end, applied,
                  digest, members, version, pid, http, missing_keys, certificate, missing_features,
-                 needed_features, clock_offset_seconds)
+                 needed_features, clock_offset_seconds, disk_problem)
   friend bool operator==(const MasterInfo&, const MasterInfo&) = default;
 };
 

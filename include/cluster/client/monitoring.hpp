@@ -33,7 +33,10 @@ struct ClusterStatus {
   std::map<std::string, std::uint64_t> tasks{};  // By state, or "waiting".
   std::map<std::string, std::uint64_t> jobs{};   // By state.
   ResourceUtilization utilization{};
-  CLUSTER_FIELDS(leader, masters, masters_up, agents, total, used, tasks, jobs, utilization)
+  // Names the masters, and the first ten agents, with a disk that hangs or has failed.
+  std::vector<std::string> disk_problems{};
+  CLUSTER_FIELDS(leader, masters, masters_up, agents, total, used, tasks, jobs, utilization,
+                 disk_problems)
   friend bool operator==(const ClusterStatus&, const ClusterStatus&) = default;
 };
 

@@ -154,10 +154,11 @@ struct MasterStatus {
   std::vector<std::string> secrets_keys{};      // The names of those that it has, the newest first.
   // The receiver's `admin::Client` sets this to the follower through which it has got the status.
   std::string forwarder{};
+  std::string disk_problem{};  // Says that its disk hangs or has failed.
   CLUSTER_FIELDS(self, cluster, term, leader, log_end, applied, digest, agents, frameworks, tasks,
                  jobs, members, version, process, http, missing_keys, format, is_https, apis,
                  knows_await_reader, has_receipts, missing_features, needed_features, now, failure,
-                 is_disk_full, secrets_keys, forwarder)
+                 is_disk_full, secrets_keys, forwarder, disk_problem)
   friend bool operator==(const MasterStatus&, const MasterStatus&) = default;
 };
 struct MetricsAnswer {

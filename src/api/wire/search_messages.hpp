@@ -59,7 +59,8 @@ struct SummaryAnswer {
   std::map<std::string, std::uint64_t> tasks{};
   std::map<std::string, std::uint64_t> jobs{};
   ResourceUtilization utilization{};
-  CLUSTER_FIELDS(agents, total, used, tasks, jobs, utilization)
+  std::vector<std::string> disk_problems{};  // Those of the first ten agents that have one.
+  CLUSTER_FIELDS(agents, total, used, tasks, jobs, utilization, disk_problems)
   friend bool operator==(const SummaryAnswer&, const SummaryAnswer&) = default;
 };
 
@@ -68,6 +69,10 @@ inline void add_to_summary(SummaryAnswer& summary, const AgentRow& row) {
   const bool is_lost = row.record.state == AgentRecord::State::unreachable;
   ++summary.agents[is_lost ? "unreachable" : row.connected ? "registered" : "disconnected"];
   if (is_lost) return;
+  for (const AgentProblem& problem : row.problems) {
+    if (is_disk_fault(problem) && summary.disk_problems.size() < 10)
+      summary.disk_problems.push_back("agent " + row.record.id.value() + ": " + problem.message);
+  }
   // Agents may give one name to resources of different kinds, which have no sum.
   const auto add = [](Resources& sum, const Resources& more) {
     for (const auto& [name, value] : more.values()) {

@@ -63,6 +63,7 @@ struct SeenMember {
   std::string moved_to{};                  // It runs here instead of at `endpoint`.
   std::string agent{};                     // The agent on its machine, if that is known.
   bool is_outdated = false;                // It reads fewer formats than this program.
+  std::string disk_problem{};              // Its disk hangs or has failed, although it answers.
 };
 
 struct SeenAgentProblem {

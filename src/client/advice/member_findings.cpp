@@ -148,7 +148,7 @@ Finding absent_member(const Evidence& seen, const SeenMember& member, bool is_la
 
 // Such a member runs and has its data, so neither a replacement nor a recovery is called for.
 bool is_hindered(const SeenMember& member) {
-  return !member.moved_to.empty() || !member.failure.empty();
+  return !member.moved_to.empty() || !member.failure.empty() || !member.disk_problem.empty();
 }
 
 AdvisedStep new_address_step(const Evidence& seen, const SeenMember& member) {
@@ -175,6 +175,13 @@ Finding hindered_member(const Evidence& seen, const SeenMember& member) {
         fmt::format("{} has a new address: {}.", member_title(member), member.moved_to),
         {new_address_step(seen, member)});
   }
+  if (member.failure.empty()) {
+    return finding_with(
+        seen, severity,
+        fmt::format("{} cannot store changes: {}.", member_title(member), member.disk_problem),
+        {advised({.member = member.id}, "Check that disk: `dmesg` on its machine",
+                 "After a stall it catches up by itself.")});
+  }
   return finding_with(
       seen, severity, fmt::format("{} has stopped: {}.", member_title(member), member.failure),
       {member.is_disk_full ? advised({.kind = RemedyKind::free_space, .member = member.id},
@@ -187,12 +194,13 @@ Finding hindered_member(const Evidence& seen, const SeenMember& member) {
 void look_at_quorum(const Evidence& seen, std::vector<Finding>& findings) {
   const auto is_absent = [](const SeenMember& one) { return !one.is_up && !is_hindered(one); };
   std::vector<SeenMember> down;
-  std::size_t voters = 0, hindered = 0;
+  std::size_t voters = 0, hindered = 0, stalled = 0;
   for (const SeenMember& member : seen.members) {
     if (is_hindered(member)) findings.push_back(hindered_member(seen, member));
     if (!has_vote(member)) continue;
     ++voters;
     if (is_hindered(member)) ++hindered;
+    if (!member.disk_problem.empty()) ++stalled;
     if (is_absent(member)) down.push_back(member);
   }
   if (voters == 0) return;
@@ -207,6 +215,13 @@ void look_at_quorum(const Evidence& seen, std::vector<Finding>& findings) {
          advised({},
                  "Where it lasts, see whether they reach each other: `cluster masters`, and the "
                  "lines \"cannot reach member\" in their logs")}));
+  }
+  if (stalled > 0 && up - stalled < needed) {
+    findings.push_back(finding_with(
+        seen, FindingSeverity::stopped,
+        fmt::format("The cluster decides nothing: {} of {} can store changes, and {} are needed.",
+                    up - stalled, count_of(voters, "voter"), needed),
+        {remark("Repair the members that are named here.")}));
   }
   for (const SeenMember& member : seen.members) {
     if (is_absent(member)) findings.push_back(absent_member(seen, member, up == needed));

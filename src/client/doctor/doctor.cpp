@@ -120,6 +120,7 @@ void add_master_report(const MasterReport& report, const MasterInfo& source, See
   one.missing_keys = report.info.missing_keys;
   one.needed_features = report.info.needed_features;
   one.failure = report.status.failure;
+  one.disk_problem = report.info.disk_problem;
   one.is_disk_full = report.status.is_disk_full;
   if (report.status.now != WallTime())
     one.clock_offset = std::chrono::seconds(report.info.clock_offset_seconds);

@@ -142,7 +142,8 @@ MasterInfo master_info(const Endpoint& endpoint, const wire::MasterStatus& statu
                   .http = status.http,
                   .missing_keys = status.missing_keys,
                   .missing_features = status.missing_features,
-                  .needed_features = status.needed_features};
+                  .needed_features = status.needed_features,
+                  .disk_problem = status.disk_problem};
   for (const wire::MasterRow& member : status.members) {
     if (member.id == status.self) info.certificate = member.certificate;
     info.members.push_back({.id = member.id,

@@ -16,12 +16,18 @@ Result<ClusterStatus> status_of_masters(const Result<MasterReports>& reports) {
   if (!reports) return reports.error();
   ClusterStatus status{.masters = static_cast<std::uint32_t>(reports->size())};
   for (const MasterReport& report : *reports) status.masters_up += report.info.is_up ? 1 : 0;
+  for (const MasterReport& report : *reports) {
+    if (report.info.disk_problem.empty()) continue;
+    status.disk_problems.push_back("master " + std::to_string(report.info.id.value()) + ": " +
+                                   report.info.disk_problem);
+  }
   if (const MasterReport* leader = leader_of(*reports)) {
     status.leader = leader->info;
     return status;
   }
   std::string problem = no_leader_text(status.masters_up, status.masters);
   if (status.masters_up == 0) problem += " (" + reports->front().info.problem + ")";
+  for (const std::string& one : status.disk_problems) problem += "; " + one;
   const bool can_elect = is_majority(status.masters_up, status.masters);
   return Error{can_elect ? Errc::no_leader : Errc::unreachable, std::move(problem)};
 }
@@ -46,6 +52,7 @@ Op<ClusterStatus> summarize_cluster(Call call, ClusterStatusOptions query) {
   summary->used = std::move(counts->used);
   summary->tasks = std::move(counts->tasks);
   summary->jobs = std::move(counts->jobs);
+  for (std::string& one : counts->disk_problems) summary->disk_problems.push_back(std::move(one));
   summary->utilization = std::move(counts->utilization);
   co_return summary;
 }

@@ -351,6 +351,7 @@ wire::MasterStatus Service::status_for(const Caller& sender) {
     status.failure = failure->message();
     status.is_disk_full = failure->code == Errc::disk_full;
   }
+  status.disk_problem = disks_.problem();
   status.is_https = is_https_;
   if (parts_.secrets) status.secrets_keys = parts_.secrets->key_names();
   status.now = host_.wall_now();
@@ -377,6 +378,9 @@ void Service::set_alarm() { alarm_->set(requests_ ? requests_->deadline() : time
 
 void Service::add_to(Metrics& of_master) const {
   home_->add_to(of_master);
+  of_master.push_back(gauge("cluster_master_disk_fault",
+                            "1 while this master's disk hangs or has failed.",
+                            disks_.problem().empty() ? 0 : 1));
   of_master.push_back(gauge("cluster_master_clock_offset_seconds",
                             "The largest difference between another master's clock and this one's.",
                             peers_.clock_offset_max()));

@@ -29,6 +29,7 @@
 #include "master/operator/changes/instances.hpp"
 #include "master/operator/features/feature_handover.hpp"
 #include "master/operator/log_requests.hpp"
+#include "master/operator/master_disks.hpp"
 #include "master/operator/peer_watch.hpp"
 #include "master/operator/queries/queries.hpp"
 #include "master/operator/queries/query_thread.hpp"
@@ -188,6 +189,7 @@ class Service {
   AuditWriter audit_;
   std::uint64_t denied_ = 0;  // Requests whose senders lacked a right.
   PeerWatch peers_;
+  MasterDisks disks_{host_, parts_.log, parts_.master, peers_};
   SharedKeys shared_keys_;
   FeatureHandover handover_;
   Changes changes_;
