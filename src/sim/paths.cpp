@@ -194,6 +194,9 @@ Paths harder_paths(WorkloadKind workload) {
     case WorkloadKind::tasks:
       return {"a batch was retried",
               "a disk failed during a snapshot",
+              "a disk failed for a long time",
+              "a disk hung",
+              "a disk was slow",
               "a framework failed over while its tasks were unreachable",
               "a home crashed",
               "a home was cut off",

@@ -1,5 +1,7 @@
 #include "sim/process.hpp"
 
+#include <cerrno>
+
 namespace cluster::sim {
 
 // Keeps at most one event in the world. If the wake-up is postponed, that event still runs and
@@ -167,6 +169,11 @@ void Process::finish_groups() {
     disk_queue_.pop_front();
     callback();
   }
+}
+
+void Process::probe_disk(const std::string&, const std::shared_ptr<std::atomic<int>>& result) {
+  post_disk(
+      [fails = options_.disk_fails, result] { *result = fails != nullptr && *fails ? EIO : 0; });
 }
 
 void Process::post_background(Callback callback) {

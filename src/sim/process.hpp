@@ -20,7 +20,8 @@ struct ProcessOptions {
   Duration wall_offset{};           // How much later its wall clock is than its own clock.
   Duration disk_min = std::chrono::microseconds(80);
   Duration disk_max = std::chrono::milliseconds(2);
-  replog::Disks* disks = nullptr;  // The storage of everything that is opened in this process.
+  replog::Disks* disks = nullptr;    // The storage of everything that is opened in this process.
+  const bool* disk_fails = nullptr;  // While this is true, probes of its disk fail.
 };
 
 class Process final : public runtime::Host, private Gate {
@@ -53,6 +54,7 @@ class Process final : public runtime::Host, private Gate {
   bool on_node_thread() const override { return true; }
   void post_disk(Callback) override;
   void post_background(Callback) override;
+  void probe_disk(const std::string&, const std::shared_ptr<std::atomic<int>>& result) override;
   // These run everything at once, because waiting here would block the whole simulation.
   void finish_groups() override;
   void finish_background() override;

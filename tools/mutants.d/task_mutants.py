@@ -157,5 +157,19 @@ OTHERS = [
      "  for (const TaskId& task : kills_) effects.now.emplace_back(Send{wire::Kill{task}});\n", ""),
 ]
 
+HARDER_SEEDS = ("sim/task_sim_test",)
+DISK_SCENARIOS = ("sim/disk_health_test",)
+
+DISKS = [
+    ("outputs are not synced", "src/agentlib/process/task_result.cpp",
+     "facts.has_outputs ? AfterSuccess::seal : AfterSuccess::report", "AfterSuccess::report", (), HARDER_SEEDS),
+    ("an agent does not report its disk", "src/agentlib/core.cpp",
+     "if (disk_fault_) all.push_back(*disk_fault_);", "", (), HARDER_SEEDS),
+    ("staging tasks wait for a hung disk", "src/master/parts/agents_disks.cpp",
+     "state == TaskState::staging || ", "", (), DISK_SCENARIOS),
+    ("a hung disk gives a volume a second writer", "src/master/parts/agents_disks.cpp",
+     "if (is_sole_writer(parts_.state, task)) return false;", "static_cast<void>(is_sole_writer);", (), DISK_SCENARIOS),
+]
+
 MUTANTS = [mutant if len(mutant) > 4 else (*mutant, (), TASKS)
-           for mutant in MASTER + AGENT + OTHERS]
+           for mutant in MASTER + AGENT + OTHERS + DISKS]

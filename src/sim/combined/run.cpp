@@ -55,6 +55,7 @@ TaskFaultPlan any_combined_faults(const CombinedScript& script, Random& random) 
     *interval = seconds(one_of(random, {0, 0, 0, 80}));
   plan.crash_steps = one_of(random, {0, 4000});
   plan.home = plan.pause;
+  plan.disk_wear = plan.disk_error;
   if (script.cast == Cast::disasters) plan.gone = {};  // Only its operator gives data up.
   return plan;
 }

@@ -146,6 +146,7 @@ void TaskChecker::ended(const TaskKey& key, const ClusterState& state) {
   if (life.is_running) {
     violated(name_of(key) + " is recorded as " + text_of(life.end) + ", but it still runs");
   }
+  check_outputs(key, life);
   const bool has_succeeded = life.exit == TaskExit{};
   if (life.end.state == TaskState::finished && !has_succeeded) {
     violated(name_of(key) + " is recorded as finished, but it did not succeed");
@@ -158,6 +159,7 @@ void TaskChecker::ended(const TaskKey& key, const ClusterState& state) {
 void TaskChecker::on_process_started(const TaskKey& key, std::uint32_t restarts) {
   logger_.info("process started", "task", key.task, "restarts", restarts);
   Life& life = lives_[key];
+  life.has_lost_outputs = false;
   const bool was_running = std::exchange(life.is_running, true);
   if (life.is_ambiguous) return;
   if (was_running) violated(name_of(key) + " runs twice at the same time");
@@ -180,6 +182,17 @@ void TaskChecker::on_process_ended(const TaskKey& key, std::optional<TaskExit> e
     violated(name_of(key) +
              " was killed when its agent returned, although nothing had replaced it");
   }
+}
+
+void TaskChecker::on_outputs_lost(const TaskKey& key) {
+  Life& life = lives_[key];
+  life.has_lost_outputs = true;
+  if (!life.is_open && !life.is_ambiguous) check_outputs(key, life);
+}
+
+void TaskChecker::check_outputs(const TaskKey& key, const Life& life) {
+  if (life.has_lost_outputs && life.end.state == TaskState::finished)
+    violated(name_of(key) + " is recorded as finished, but a power loss has emptied its outputs");
 }
 
 void TaskChecker::on_update(const FrameworkId& framework, std::uint64_t client,

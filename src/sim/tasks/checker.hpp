@@ -13,6 +13,7 @@
 //      of jobs are not killed when it returns.
 //   9. The event history counts each failure once, and kills have a cause (history_rules.hpp).
 //  10. The indexes of the state have what a scan of its tables finds.
+//  11. The outputs of a finished task survive a power loss.
 //
 // The checker learns of entries as soon as the first master has applied them.
 #pragma once
@@ -49,6 +50,7 @@ class TaskChecker {
   void on_entry(Position, const std::vector<ClusterEvent>&, const ClusterState& state);
   void on_process_started(const TaskKey&, std::uint32_t restarts);
   void on_process_ended(const TaskKey&, std::optional<TaskExit>);
+  void on_outputs_lost(const TaskKey&);
   // A framework's handler gets an update. `client` is another number for each `Scheduler`.
   void on_update(const FrameworkId&, std::uint64_t client, const TaskStatus&);
 
@@ -78,6 +80,7 @@ class TaskChecker {
     std::uint32_t starts = 0;
     bool is_open = false;     // Between the committed launch and the committed end.
     bool is_running = false;  // It has a process.
+    bool has_lost_outputs = false;
     std::optional<TaskExit> exit;
     TaskStatus end;  // The committed end.
     // The framework was told this last.
@@ -92,6 +95,7 @@ class TaskChecker {
   void launched(const TaskKey&, const JobId&);
   void reopened(const TaskKey&);
   void ended(const TaskKey&, const ClusterState&);
+  void check_outputs(const TaskKey&, const Life&);
   void check_limits(const ClusterState&);
 
   const Logger logger_;

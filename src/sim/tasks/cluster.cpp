@@ -43,6 +43,7 @@ TaskCluster::TaskCluster(World& world, Network& network, TaskClusterOptions opti
     master.process = next_process(master.name);
     master.peer = {NodeId(i), {master.name, port}};
     master.process.disks = &master.disks;
+    master.process.disk_fails = &master.disks.fails;
     master.is_old = options_.begins_old;
   }
   while (agents_.size() < options_.agents) add_agent();
@@ -60,6 +61,7 @@ SimAgent& TaskCluster::add_agent() {
   SimAgent& agent = agents_.emplace_back();
   agent.name = "agent-" + std::to_string(agents_.size());
   agent.process = next_process(agent.name);
+  agent.process.disk_fails = &agent.disk.fails;
   agent.zone = std::to_string(agents_.size() % options_.zones);
   agent.fence_after = options_.fence_after * options_.pace;
   agent.disk.identity.agent = id_of(agent);
@@ -143,6 +145,14 @@ void TaskCluster::start(SimMaster& master) {
       master::ControllerParts{host, *master.log, *master.registry, *master.driver},
       surroundings_of(master), operators::complete_composition().controllers());
   master.driver->on_leading([this, &master](bool is_leading) { lead(master, is_leading); });
+  master.disk_health = std::make_unique<runtime::DiskHealth>(host, disk_options(), nullptr, [] {});
+}
+
+runtime::DiskHealthOptions TaskCluster::disk_options() const {
+  if (!watches_disks_) return {};
+  return {.places = {{.directory = "its directory"}},
+          .tick = milliseconds(100) * options_.pace,
+          .stalled_after = seconds(1) * options_.pace};
 }
 
 master::Surroundings TaskCluster::surroundings_of(SimMaster& master) const {
@@ -201,6 +211,7 @@ void TaskCluster::crash(SimMaster& master) {
   master.process.logger.info("dies");
   master.host->kill();
   master.core = nullptr;
+  master.disk_health.reset();
   master.controllers.reset();
   master.driver.reset();
   master.log.reset();
@@ -227,6 +238,7 @@ agentlib::CoreOptions TaskCluster::options_of(const SimAgent& agent) const {
   options.fence = {
       .after = agent.fence_after,
       .lease = shifted_lease(agent.machine->lease(), agent.host->now() - world_.now())};
+  options.disks = disk_options();
   options.resend_interval = seconds(1) * options_.pace;
   options.stop_timeout = seconds(1) * options_.pace;
   options.disk_pause = milliseconds(300) * options_.pace;

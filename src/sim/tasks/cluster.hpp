@@ -80,6 +80,7 @@ struct SimMaster {
   std::optional<Log> log;
   std::unique_ptr<master::MasterDriver> driver;
   std::unique_ptr<master::ControllerHost> controllers;
+  std::unique_ptr<runtime::DiskHealth> disk_health;
   master::Core* core = nullptr;  // While it leads.
   Time leads_since{};            // By its own clock.
   std::uint64_t checked = 0;     // The changes that were checked last.
@@ -127,7 +128,8 @@ class TaskCluster {
   SimAgent& add_agent();  // Adds a machine, which is not started yet.
   bool can_reach(ProcessId from, const SimAgent&) const;  // True if it is up and not cut off.
 
-  void start_all();  // Starts whatever is down.
+  void watch_disks() { watches_disks_ = true; }  // Processes that start from now on do that.
+  void start_all();                              // Starts whatever is down.
   void start(SimMaster&);
   void start(SimAgent&);
   // Kills the process. Disks keep their data, and an agent's tasks go on.
@@ -169,6 +171,7 @@ class TaskCluster {
   void lead(SimMaster&, bool is_leading);
   std::uint32_t wanted_format() const;
   agentlib::CoreOptions options_of(const SimAgent&) const;
+  runtime::DiskHealthOptions disk_options() const;
   void check_fences();
   std::string describe(const TaskRecord&) const;
 
@@ -180,6 +183,7 @@ class TaskCluster {
   std::deque<SimAgent> agents_;
   std::deque<SimAgent> clones_;
   ClusterUid log_id_{7};
+  bool watches_disks_ = false;
   std::uint64_t terms_ = 0;
   std::uint64_t next_process_ = options_.first_process;
   // Includes dead processes, because events may still refer to them.

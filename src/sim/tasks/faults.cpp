@@ -14,6 +14,7 @@ void add_harder_faults(TaskFaultPlan& plan, std::uint64_t seed) {
   if (random.chance(1, 2)) plan.clock = milliseconds(random.chance(1, 2) ? 300 : 1500);
   if (random.chance(1, 2)) plan.snapshot = milliseconds(500);
   if (random.chance(1, 2)) plan.home = milliseconds(500);
+  if (random.chance(1, 3)) plan.disk_wear = milliseconds(500);
 }
 
 TaskFaults::TaskFaults(World& world, Network& network, TaskCluster& cluster,
@@ -26,7 +27,9 @@ TaskFaults::TaskFaults(World& world, Network& network, TaskCluster& cluster,
       others_(std::move(others)),
       coverage_(coverage),
       plan_(plan),
-      times_(world) {}
+      times_(world) {
+  if (plan_.disk_wear != Duration{}) cluster_.watch_disks();
+}
 
 template <class F>
 void TaskFaults::after(Duration least, Duration most, F f) {
@@ -98,6 +101,7 @@ void TaskFaults::begin() {
   times_.repeat(plan_.clone, [this] { clone_agent(); });
   times_.repeat(plan_.restore, [this] { back_up_and_restore(); });
   times_.repeat(plan_.home, [this] { disturb_home(); });
+  times_.repeat(plan_.disk_wear, [this] { wear_disk(); });
   plan_step_crash();
   repair();
 }

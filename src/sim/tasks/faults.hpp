@@ -25,6 +25,7 @@ struct TaskFaultPlan {
   Duration agent_stop{};  // An agent is stopped in order, and started again.
   Duration disk_full{};   // An agent's disk is full for a while.
   Duration disk_error{};  // A sync of a master or an agent fails.
+  Duration disk_wear{};   // One disk at a time is slow, hangs or fails, for up to six seconds.
   Duration problem{};     // An agent's machine can't start tasks for a while.
   Duration gone{};        // An operator declares an agent gone.
   Duration drain{};       // An operator drains an agent.
@@ -96,6 +97,12 @@ class TaskFaults {
   void blackout();
   void clone_agent();
   void back_up_and_restore();
+  // faults_disks.cpp
+  void wear_disk();
+  template <class Machine>
+  void wear_disk(Machine&);
+  template <class Machine>
+  void follow_disk(Machine&, const Process&, std::function<bool()> lasts, int neglected_looks);
   // faults_homes.cpp
   void disturb_home();
   void count_homes();
@@ -111,6 +118,7 @@ class TaskFaults {
   Time masters_off_until_{};
   Time next_outage_{};
   Time next_home_fault_{};
+  Time next_disk_fault_{};
   struct Registration {
     const SimMaster* home = nullptr;
     std::uint64_t term = 0;

@@ -4,6 +4,7 @@
 
 #include "agentlib/fence.hpp"
 #include "agentlib/health/task_policy.hpp"
+#include "agentlib/process/task_result.hpp"
 #include "api/wire/spec_codec.hpp"
 
 namespace cluster::sim {
@@ -153,9 +154,25 @@ void SimLauncher::settle(const TaskKey& key) {
   const TaskMachine::Run* run = machine_.find(key);
   if (run != nullptr && run->end) {
     tell([key](LaunchObserver& to) { to.on_task_started(key); });
-    return end(key, *run->end);
+    if (run->end->exit != TaskExit{} || !run->end->reason.empty()) return end(key, *run->end);
+    switch (agentlib::step_after_success(
+        {.has_outputs = run->plan.has_outputs, .is_of_earlier_boot = run->is_of_earlier_boot})) {
+      case agentlib::AfterSuccess::report: return end(key, *run->end);
+      case agentlib::AfterSuccess::seal: return seal(key, *run->end);
+      case agentlib::AfterSuccess::lose: return end(key, agentlib::end_with_lost_results());
+    }
   }
   end(key, {.exit = {}, .reason = "supervisor_died", .message = "its supervisor died"});
+}
+
+void SimLauncher::seal(const TaskKey& key, const TaskEnd& how) {
+  launched_[key] = {.phase = Phase::sealing, .preparation = ++last_preparation_};
+  host_.post_disk(lifeline_.guard([this, key, how, id = last_preparation_] {
+    const auto found = launched_.find(key);
+    if (found == launched_.end() || found->second.preparation != id) return;
+    machine_.sync_outputs(key);
+    end(key, how);
+  }));
 }
 
 void SimLauncher::end(const TaskKey& key, TaskEnd end) {

@@ -27,6 +27,7 @@ class SimLauncher final : public agentlib::Launcher {
                std::uint32_t restarts) override;
   void terminate(const TaskKey&) override;
   void destroy(const TaskKey&) override;
+  void destroy_without_disk(const TaskKey& key) override { machine_.destroy(key); }
   void forget(const TaskKey&) override;
   void release_files(const std::vector<TaskId>& tasks, const OnHeldFiles& done) override;
   std::string isolation() const override { return "simulated"; }
@@ -34,7 +35,7 @@ class SimLauncher final : public agentlib::Launcher {
   void problems_changed();  // Reports the machine's problems to the agent.
 
  private:
-  enum class Phase : std::uint8_t { preparing, running, ended };
+  enum class Phase : std::uint8_t { preparing, running, sealing, ended };
   struct Launched {
     Phase phase = Phase::preparing;
     std::uint64_t preparation = 0;
@@ -52,6 +53,7 @@ class SimLauncher final : public agentlib::Launcher {
   void on_prepared(const TaskKey&, std::uint64_t preparation, const TaskPlan&,
                    std::uint32_t restarts);
   void settle(const TaskKey&);
+  void seal(const TaskKey&, const agentlib::TaskEnd&);
   void end(const TaskKey&, agentlib::TaskEnd);
 
   World& world_;

@@ -51,6 +51,7 @@ void TaskMachine::end_later(const TaskKey& key, Duration after, TaskExit exit) {
         .exit = exit, .reason = {}, .message = {}, .data = found->second.plan.result};
     if (found->second.is_fenced)
       found->second.end = {.exit = exit, .reason = reason_fenced, .message = stopped_by_fence};
+    if (found->second.plan.has_outputs && exit == TaskExit{}) unsynced_.insert(key);
     checker_.on_process_ended(key, exit);
     if (on_process) on_process(key, false);
     if (on_end) on_end(key);
@@ -83,7 +84,9 @@ void TaskMachine::enforce_lease() {
 
 void TaskMachine::fail() {
   if (lease_ != VolumeLease()) lease_ = {.stop_at = world_.now(), .kill_at = world_.now()};
+  for (const TaskKey& key : std::exchange(unsynced_, {})) checker_.on_outputs_lost(key);
   for (auto& [key, run] : runs_) {
+    run.is_of_earlier_boot = true;
     if (!run.is_running) continue;
     run.is_running = false;
     checker_.on_process_ended(key, std::nullopt);

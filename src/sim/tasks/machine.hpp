@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,7 @@ struct TaskPlan {
   // The time from SIGTERM to its end; max: it ignores SIGTERM.
   Duration stops_after = std::chrono::milliseconds(1);
   Duration healthy_for = Duration::max();  // Its health checks fail after this time.
+  bool has_outputs = false;                // A power loss empties them unless they were synced.
   bool needs_lease = false;                // The launcher sets it.
 };
 
@@ -48,6 +50,7 @@ class TaskMachine {
     bool is_running = true;
     std::optional<agentlib::TaskEnd> end{};  // None: it runs, or the machine failed.
     bool is_fenced = false;
+    bool is_of_earlier_boot = false;
   };
 
   // Returns what the task would do; nothing happens yet.
@@ -62,7 +65,9 @@ class TaskMachine {
   void terminate(const TaskKey&);  // SIGTERM
   void destroy(const TaskKey&);    // SIGKILL
   void remove(const TaskKey&);     // Removes the files of a run that has ended.
-  // All processes die at once, and nobody records how they ended.
+  void sync_outputs(const TaskKey& key) { unsynced_.erase(key); }
+  // The power fails: all processes die at once, and nobody records how they ended. Outputs that
+  // were not synced are lost, also those of tasks whose end was recorded.
   void fail();
   // The lease of fencing, in the world's time. It stops tasks whether or not an agent runs.
   void set_lease(const VolumeLease&);
@@ -88,6 +93,7 @@ class TaskMachine {
   TaskChecker& checker_;
   const PlanTask plan_;
   std::map<TaskKey, Run> runs_;
+  std::set<TaskKey> unsynced_;  // These have succeeded, and their outputs are only in memory.
   std::uint64_t last_number_ = 0;
   VolumeLease lease_;
 };

@@ -47,6 +47,7 @@ PlanTask tasks_of(std::uint64_t seed, bool has_failures) {
     if (random.chance(1, 8)) plan.healthy_for = milliseconds(random.below(500));
     const bool is_of_job = key.framework == jobs_framework();
     const bool is_service = is_of_job && key.task.value().starts_with(service_id);
+    plan.has_outputs = is_of_job && !is_service && seed >= harder_seeds;
     if (is_service || (!is_of_job && random.chance(1, 6))) plan.runs = Duration::max();
     if (is_of_job && key.task.value().starts_with(pipeline_id)) {
       if (plan.exit.code != 0 && random.chance(1, 2)) plan.exit.code = 2;
