@@ -1,14 +1,10 @@
 """An agent on a disk that fills up runs its tasks once and recovers. Outputs survive a loss of power."""
-import fcntl
 import os
 import subprocess
-import sys
 
 from harness import PROGRAM, ClusterTest, kill_all, processes_of, until
+from loop_disk import LoopDisk
 from namespaces import command, run_in_namespaces
-
-FS_IOC_SHUTDOWN = 0x8004587D
-WITHOUT_FLUSH = 2
 
 
 class AgentDiskTest(ClusterTest):
@@ -85,16 +81,8 @@ class AgentDiskTest(ClusterTest):
         self.assertEqual(self.runs("first"), 1)
 
     def test_outputs_survive_a_power_loss(self) -> None:
-        image = self.cluster.base + "/image"
-        command("umount", self.disk)
-        self.addCleanup(os.unlink, image)
-        try:
-            command("truncate", "-s", "1G", image)
-            command("mkfs.ext4", "-qF", image)
-            command("mount", "-o", "loop", image, self.disk)
-        except (AssertionError, FileNotFoundError) as error:
-            command("mount", "-t", "tmpfs", "tmpfs", self.disk)
-            self.skipTest(f"this machine has no loop disk with ext4: {error}")
+        disk = LoopDisk(self, self.disk)
+        self.addCleanup(command, "umount", "--lazy", self.disk)
         self.start_agent()
         # Few files are synced one by one, and many together.
         for count in 1, 100:
@@ -102,15 +90,11 @@ class AgentDiskTest(ClusterTest):
                 {{ name = "make", shell = "mkdir -p a/b; for i in $(seq {count}); do seq 10 > a/b/$i; done", outputs = ["a/b"] }},
                 {{ name = "count", after = ["make"], shell = "cat inputs/make/a/b/* | wc -l > $CLUSTER_RESULT" }}]""")
             self.cluster("wait", job, check=True)
-            disk = os.open(self.disk, os.O_RDONLY)
-            fcntl.ioctl(disk, FS_IOC_SHUTDOWN, WITHOUT_FLUSH.to_bytes(4, sys.byteorder))
-            os.close(disk)
+            disk.power_off()
             self.agent.kill()
             self.agent.wait()
             kill_all(processes_of(self.disk))
-            until(lambda: subprocess.run(["umount", self.disk], capture_output=True, check=False).returncode == 0, 20,
-                  "the disk is unused")
-            command("mount", "-o", "loop", image, self.disk)
+            disk.mount_again()
             self.start_agent()
 
             self.cluster("retry", job, "--stage", "count", "--wait", check=True)
