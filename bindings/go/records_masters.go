@@ -23,7 +23,7 @@ type MasterInfo struct {
 	Endpoint string `json:"endpoint"`
 	// It has responded. Otherwise only `endpoint` and `problem` are set.
 	IsUp bool `json:"is_up"`
-	// Why it has not responded.
+	// Why it has not responded, or that a follower had to forward to it.
 	Problem string `json:"problem"`
 	ID      uint64 `json:"id"`
 	Cluster uint64 `json:"cluster"`

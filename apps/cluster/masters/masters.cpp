@@ -16,7 +16,8 @@ constexpr Duration master_response_max = std::chrono::seconds(3);
 
 Cell problem_of_master(const MasterInfo& master) {
   if (!master.disk_problem.empty()) return master.disk_problem;
-  if (master.needed_features.empty()) return Cell::none("");
+  if (master.needed_features.empty())
+    return master.problem.empty() ? Cell::none("") : Cell(master.problem);
   return fmt::format("lacks features in use: {}", fmt::join(master.needed_features, ", "));
 }
 

@@ -68,6 +68,8 @@ std::string table_of(const ClusterStatus& summary) {
   text += fmt::format("jobs     {}\n", counts_text(summary.jobs));
   for (const std::string& problem : summary.disk_problems)
     text += fmt::format("problem  {}; see `cluster doctor`\n", for_terminal(problem));
+  if (!leader.problem.empty())
+    text += fmt::format("problem  the leader: {}; see `cluster doctor`\n", leader.problem);
   if (!leader.needed_features.empty())
     text += fmt::format("problem  the leader lacks features in use: {}; see `cluster doctor`\n",
                         fmt::join(leader.needed_features, ", "));

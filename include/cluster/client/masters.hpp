@@ -32,7 +32,7 @@ struct MasterPeer {
 struct MasterInfo {
   Endpoint endpoint{};
   bool is_up = false;     // It has responded. Otherwise only `endpoint` and `problem` are set.
-  std::string problem{};  // Why it has not responded.
+  std::string problem{};  // Why it has not responded, or that a follower had to forward to it.
   NodeId id{};
   ClusterUid cluster{};
   bool is_leader = false;  // It leads, and no other master leads with a higher term.

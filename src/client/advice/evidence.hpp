@@ -63,6 +63,8 @@ struct SeenMember {
   std::string moved_to{};                  // It runs here instead of at `endpoint`.
   std::string agent{};                     // The agent on its machine, if that is known.
   bool is_outdated = false;                // It reads fewer formats than this program.
+  std::string forwarder{};                 // This program reaches it only through that master.
+  bool is_unreached_leader = false;        // Its followers reach it, but this program does not.
   std::string disk_problem{};              // Its disk hangs or has failed, although it answers.
 };
 

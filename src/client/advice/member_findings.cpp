@@ -191,12 +191,33 @@ Finding hindered_member(const Evidence& seen, const SeenMember& member) {
                                      "`cluster doctor DIR` on that machine says more.")});
 }
 
+Finding leader_out_of_reach(const Evidence& seen, const SeenMember& leader) {
+  const AdvisedStep repair = advised(
+      {}, "Check the routes and firewalls between this machine and " + to_string(leader.endpoint));
+  if (leader.is_up) {
+    return finding_with(
+        seen, FindingSeverity::soon,
+        fmt::format("This client cannot reach the leader, {}, and works through the master at {}.",
+                    member_text(leader), leader.forwarder),
+        {repair});
+  }
+  return finding_with(
+      seen, FindingSeverity::broken,
+      fmt::format("This client cannot reach the leader, {}, although its followers do: {}.",
+                  member_text(leader), leader.problem),
+      {repair, remark("Until then, run commands on a master's machine.")});
+}
+
 void look_at_quorum(const Evidence& seen, std::vector<Finding>& findings) {
-  const auto is_absent = [](const SeenMember& one) { return !one.is_up && !is_hindered(one); };
+  const auto is_absent = [](const SeenMember& one) {
+    return !one.is_up && !is_hindered(one) && !one.is_unreached_leader;
+  };
   std::vector<SeenMember> down;
   std::size_t voters = 0, hindered = 0, stalled = 0;
   for (const SeenMember& member : seen.members) {
     if (is_hindered(member)) findings.push_back(hindered_member(seen, member));
+    if (member.is_unreached_leader || !member.forwarder.empty())
+      findings.push_back(leader_out_of_reach(seen, member));
     if (!has_vote(member)) continue;
     ++voters;
     if (is_hindered(member)) ++hindered;
@@ -207,7 +228,9 @@ void look_at_quorum(const Evidence& seen, std::vector<Finding>& findings) {
   const std::size_t up = voters - down.size();
   const std::size_t needed = voters / 2 + 1;
   if (up < needed) return findings.push_back(lost_quorum(seen, voters, down));
-  if (!seen.leader && up - hindered >= needed) {
+  const bool is_led =
+      seen.leader || std::ranges::any_of(seen.members, &SeenMember::is_unreached_leader);
+  if (!is_led && up - hindered >= needed) {
     findings.push_back(finding_with(
         seen, FindingSeverity::stopped,
         fmt::format("Nobody leads, though {} of {} answer.", up, count_of(voters, "voter")),

@@ -119,6 +119,7 @@ void add_master_report(const MasterReport& report, const MasterInfo& source, See
   one.version = report.info.version;
   one.missing_keys = report.info.missing_keys;
   one.needed_features = report.info.needed_features;
+  one.forwarder = report.status.forwarder;
   one.failure = report.status.failure;
   one.disk_problem = report.info.disk_problem;
   one.is_disk_full = report.status.is_disk_full;
@@ -134,9 +135,21 @@ bool reads_fewer_formats(const Metrics& metrics) {
   return newest != metrics.end() && newest->value < registry::format_newest();
 }
 
+// Followers still name a leader for a moment after it has died, which is no fault of this client.
+Op<MasterReports> ask_until_leader_is_certain(Call call) {
+  const Time certain_at = call.host().now() + report_timeout;
+  while (true) {
+    const bool is_last = call.host().now() >= certain_at;
+    auto reports = co_await ask_all_members(call, report_timeout);
+    if (is_last || !reports || unreached_leader(*reports) == nullptr) co_return reports;
+    const auto slept = co_await call.sleep(lag_poll_interval);
+    if (!slept) co_return slept.error();
+  }
+}
+
 // Collects what the members report about themselves and each other.
 Op<void> examine_masters(Call call, Evidence* seen) {
-  const auto reports = co_await ask_all_members(call, report_timeout);
+  const auto reports = co_await ask_until_leader_is_certain(call);
   const MasterReport* source = reports ? best_informed(*reports) : nullptr;
   if (source == nullptr) {
     seen->unreachable = reports ? reports->back().error : reports.error();
@@ -165,6 +178,7 @@ Op<void> examine_masters(Call call, Evidence* seen) {
         *reports, member.endpoint, [](const MasterReport& each) { return each.info.endpoint; });
     if (report == reports->end()) continue;
     add_master_report(*report, source->info, one, *seen);
+    one.is_unreached_leader = &*report == unreached_leader(*reports);
     // A master that reports no clock is too old for a rolling upgrade; see `Call::check_release`.
     if (one.is_up && report->status.now != WallTime()) {
       const auto metrics = co_await call.ask_at<wire::MetricsAnswer>(

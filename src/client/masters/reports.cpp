@@ -49,6 +49,30 @@ const MasterReport* report_of_member(const MasterReports& reports, ClusterUid cl
   return at_endpoint;
 }
 
+Op<MasterReports> ask_members_once(Call call, Duration timeout) {
+  auto known = co_await ask_each_master(call, entry_points(call), timeout);
+  if (!known) co_return known;
+  if (known->empty()) co_return Error{Errc::unreachable, "no master is known yet"};
+  const MasterReport* best = best_informed(*known);
+  if (best == nullptr || best->info.members.empty()) co_return known;
+  const MasterInfo source = best->info;
+
+  std::vector<Endpoint> missing;
+  for (const MasterPeer& member : source.members) {
+    if (report_of_member(*known, source.cluster, member) == nullptr)
+      missing.push_back(member.endpoint);
+  }
+  auto others = co_await ask_each_master(call, missing, timeout);
+  if (!others) co_return others;
+  known->insert(known->end(), others->begin(), others->end());
+  MasterReports reports;
+  for (const MasterPeer& member : source.members) {
+    reports.push_back(*report_of_member(*known, source.cluster, member));
+    reports.back().info.endpoint = member.endpoint;
+  }
+  co_return reports;
+}
+
 Op<std::vector<MasterInfo>> list_masters(Call call, MasterListOptions query) {
   auto asked = query.endpoints.empty()
                    ? ask_all_members(call, query.response_timeout)
@@ -83,28 +107,40 @@ std::vector<Endpoint> entry_points(const Call& call) {
   return call.masters();
 }
 
+// The leader may have changed while this client waited for it. If it has refused the connection at
+// once, the followers had not named it yet, and one of them forwards the second request.
 Op<MasterReports> ask_all_members(Call call, Duration timeout) {
-  auto known = co_await ask_each_master(call, entry_points(call), timeout);
-  if (!known) co_return known;
-  if (known->empty()) co_return Error{Errc::unreachable, "no master is known yet"};
-  const MasterReport* best = best_informed(*known);
-  if (best == nullptr || best->info.members.empty()) co_return known;
-  const MasterInfo source = best->info;
-
-  std::vector<Endpoint> missing;
-  for (const MasterPeer& member : source.members) {
-    if (report_of_member(*known, source.cluster, member) == nullptr)
-      missing.push_back(member.endpoint);
+  auto reports = co_await ask_members_once(call, timeout);
+  const MasterReport* leader = reports ? unreached_leader(*reports) : nullptr;
+  if (leader == nullptr) co_return reports;
+  std::vector<Endpoint> addresses;
+  for (const MasterReport& report : *reports) {
+    if (report.info.is_up || (&report == leader && report.error.code == Errc::unreachable))
+      addresses.push_back(report.address);
   }
-  auto others = co_await ask_each_master(call, missing, timeout);
-  if (!others) co_return others;
-  known->insert(known->end(), others->begin(), others->end());
-  MasterReports reports;
-  for (const MasterPeer& member : source.members) {
-    reports.push_back(*report_of_member(*known, source.cluster, member));
-    reports.back().info.endpoint = member.endpoint;
+  const auto again = co_await ask_each_master(call, addresses, timeout);
+  if (!again) co_return again;
+  for (MasterReport& report : *reports) {
+    const auto fresh = std::ranges::find(*again, report.address, &MasterReport::address);
+    if (fresh == again->end()) continue;
+    const Endpoint endpoint = report.info.endpoint;
+    report = *fresh;
+    report.info.endpoint = endpoint;
   }
   co_return reports;
+}
+
+const MasterReport* unreached_leader(const MasterReports& reports) {
+  if (leader_of(reports) != nullptr) return nullptr;
+  for (const MasterReport& follower : reports) {
+    const auto& members = follower.info.members;
+    const auto named = std::ranges::find(members, follower.info.leader, &MasterPeer::id);
+    if (named == members.end() || !named->is_reachable) continue;
+    for (const MasterReport& report : reports) {
+      if (!report.info.is_up && report.info.endpoint == named->endpoint) return &report;
+    }
+  }
+  return nullptr;
 }
 
 const MasterReport* leader_of(const MasterReports& reports) {
@@ -144,6 +180,8 @@ MasterInfo master_info(const Endpoint& endpoint, const wire::MasterStatus& statu
                   .missing_features = status.missing_features,
                   .needed_features = status.needed_features,
                   .disk_problem = status.disk_problem};
+  if (!status.forwarder.empty())
+    info.problem = "this client reaches it only through " + status.forwarder;
   for (const wire::MasterRow& member : status.members) {
     if (member.id == status.self) info.certificate = member.certificate;
     info.members.push_back({.id = member.id,

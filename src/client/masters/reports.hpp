@@ -32,6 +32,9 @@ Op<MasterReports> ask_all_members(Call, Duration timeout);
 
 // Returns the leader with the highest term, or null if no report comes from a leader.
 const MasterReport* leader_of(const MasterReports&);
+// Returns the report of a master that does not answer this client, although a follower names it as
+// its leader and reaches it. Null if there is none, or if a leader has answered.
+const MasterReport* unreached_leader(const MasterReports&);
 // Returns the leader, else the master with the longest log, else null.
 const MasterReport* best_informed(const MasterReports&);
 

@@ -26,6 +26,10 @@ Result<ClusterStatus> status_of_masters(const Result<MasterReports>& reports) {
     return status;
   }
   std::string problem = no_leader_text(status.masters_up, status.masters);
+  if (const MasterReport* leader = unreached_leader(*reports)) {
+    problem = "this client cannot reach the leader at " + to_string(leader->info.endpoint) +
+              ", not even through its followers (" + leader->info.problem + ")";
+  }
   if (status.masters_up == 0) problem += " (" + reports->front().info.problem + ")";
   for (const std::string& one : status.disk_problems) problem += "; " + one;
   const bool can_elect = is_majority(status.masters_up, status.masters);
