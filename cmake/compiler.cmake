@@ -8,9 +8,7 @@ set(is_cxx $<COMPILE_LANGUAGE:CXX>)
 set(is_gcc $<COMPILE_LANG_AND_ID:CXX,GNU>)
 set(is_clang $<COMPILE_LANG_AND_ID:CXX,Clang>)
 
-set(cluster_generated_include ${PROJECT_BINARY_DIR}/include)  # src/client/json/call_table.cmake fills it.
 include_directories(BEFORE ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/include)
-include_directories(BEFORE ${cluster_generated_include})
 add_compile_definitions(_GLIBCXX_ASSERTIONS)
 # A namespace of its own lets programs link another version of the JSON library.
 add_compile_definitions(nlohmann=cluster_nlohmann)

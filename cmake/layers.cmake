@@ -31,7 +31,6 @@ function(cluster_layer name)
   set_target_properties(cluster_${name} PROPERTIES EXPORT_NAME ${name} POSITION_INDEPENDENT_CODE ON)
   cluster_unity(cluster_${name})
   target_include_directories(cluster_${name} PUBLIC
-    $<BUILD_INTERFACE:${cluster_generated_include}>
     $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
     $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
   target_link_libraries(cluster_${name} PUBLIC cluster_options ${ARG_LINK} PRIVATE ${ARG_PRIVATE})
