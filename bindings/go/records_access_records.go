@@ -46,7 +46,9 @@ type PrivilegedWorkload struct {
 }
 
 type HostPrivilegeReport struct {
-	Workloads []PrivilegedWorkload `json:"workloads"`
+	// Always true. Only for 1.1.0: its `doctor` reads this.
+	IsEnforced bool                 `json:"is_enforced"`
+	Workloads  []PrivilegedWorkload `json:"workloads"`
 	// The grants with these ids allow running code, but lack "host".
 	Grants []string `json:"grants"`
 }

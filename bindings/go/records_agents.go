@@ -81,12 +81,12 @@ type DrainStatus struct {
 	NeededOutputs string `json:"needed_outputs"`
 	// The machine may be shut down.
 	IsComplete bool `json:"is_complete"`
-	// After `drain_agents`, it says which other volumes have yet to leave the agent, and why.
+	// After `drain_matching`, it says which other volumes have yet to leave the agent, and why.
 	MovingVolumes string `json:"moving_volumes"`
 	// The volumes whose newest backup the agent has. The drain waits for those that can get another.
 	NeededBackups []string `json:"needed_backups"`
 	// The outputs and failure logs that would be lost with the agent: "the outputs of job train". A
-	// drain moves them, and is incomplete until then, unless `drain_agents` has forced it.
+	// drain moves them, and is incomplete until then, unless `drain_matching` has forced it.
 	JobFiles string `json:"job_files"`
 	// Why they cannot move at present.
 	JobFilesProblem string `json:"job_files_problem"`

@@ -113,7 +113,7 @@ type JobSpec struct {
 	Settings JobSettings `json:"settings"`
 	// The client evaluates the following members. They are no part of a stored job. For `deploy`.
 	ServiceSettings ServiceSettings `json:"service_settings"`
-	// For `set_schedule`.
+	// For `ScheduleApi::set`.
 	Schedule ScheduleSettings `json:"schedule"`
 	// Relative sources of `TaskSettings::uploads` begin here. Default: the working directory.
 	UploadDirectory string `json:"upload_directory"`

@@ -138,7 +138,7 @@ type JobInfo struct {
 	FailedTasks []JobFailure `json:"failed_tasks"`
 	// Only a watch sets it, when tasks wait without progress.
 	WhyWaiting string `json:"why_waiting"`
-	// No task starts until `resume_job`. Lists have this member too.
+	// No task starts until it is resumed. Lists have this member too.
 	IsHeld bool `json:"is_held"`
 }
 
@@ -155,7 +155,7 @@ type JobOptions struct {
 }
 
 type StageOptions struct {
-	// The name of a stage. `retry_job` also takes several, separated by commas.
+	// The name of a stage. `JobApi::retry` also takes several, separated by commas.
 	Stage string `json:"stage"`
 }
 

@@ -7,7 +7,7 @@ import (
 )
 
 type DrainAgentsOptions struct {
-	// Drains each agent as `drain_agent` does, for machines that will return with their data.
+	// Drains each agent as `AgentApi::drain` does, for machines that will return with their data.
 	KeepVolumes bool `json:"keep_volumes"`
 	// Leaves all volumes behind except those of ordered instances.
 	Force bool `json:"force"`

@@ -28,7 +28,7 @@ type ScheduleInfo struct {
 	WaitsFor []string `json:"waits_for"`
 	// The latest time that got no run, and why.
 	Message string `json:"message"`
-	// As `set_schedule` takes it. Lists leave it out.
+	// As `ScheduleApi::set` takes it. Lists leave it out.
 	Spec *JobSpec `json:"spec"`
 	// The times that got no run since a run last began or succeeded.
 	Skipped uint64 `json:"skipped"`

@@ -125,7 +125,7 @@ struct JobSpec {
 
   // The client evaluates the following members. They are no part of a stored job.
   ServiceSettings service_settings{};  // For `deploy`.
-  ScheduleSettings schedule{};         // For `set_schedule`.
+  ScheduleSettings schedule{};         // For `ScheduleApi::set`.
   // Relative sources of `TaskSettings::uploads` begin here. Default: the working directory.
   std::string upload_directory{};
   // These name likely mistakes in a valid job file. Each begins with "FILE:LINE:COLUMN: ".

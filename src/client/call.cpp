@@ -32,24 +32,12 @@ Duration waiting_notice_delay(const wire::AdminBody& request) {
   return std::chrono::seconds(may_be_long ? 5 : 1);
 }
 
-// Masters report their clock since release 1.1.0, and the socket of an older node drops it. The
-// text of the version cannot tell, because a program that embeds a node reports its own.
-Error unsupported_release(const wire::MasterStatus& status, const std::optional<Endpoint>& socket) {
-  const auto self = std::ranges::find(status.members, status.self, &wire::MasterRow::id);
-  const std::string at = self == status.members.end() ? "" : " at " + to_string(self->endpoint);
-  const std::string or_node = socket ? ", or the node at " + to_string(*socket) + "," : "";
-  return {Errc::unsupported,
-          fmt::format("the master{} (version {}){} is older than release 1.1.0, the oldest that "
-                      "this client supports; upgrade the cluster to 1.1.0 first, or stop all "
-                      "masters and upgrade them together",
-                      at, for_terminal(status.version), or_node)};
-}
-
 // One status tells the connection both the masters' release and the format of their state.
 Result<void> note_status(Connection& connection, const wire::MasterStatus& status,
                          const std::optional<Endpoint>& socket) {
-  if (connection.must_check_release() && status.now == WallTime())
-    return unsupported_release(status, socket);
+  if (connection.must_check_release()) {
+    if (auto supported = check_master_release(status, socket); !supported) return supported;
+  }
   if (status.format > connection.format()) connection.format() = status.format;
   connection.must_check_release() = false;
   return {};
@@ -266,6 +254,22 @@ Op<std::uint32_t> Call::read_format(Call call, std::uint32_t wanted) {
   const auto noted = note_status(*call.state_->connection, *status, call.socket());
   if (!noted) co_return noted.error();
   co_return status->format;
+}
+
+// Masters report their clock since release 1.1.0, and the socket of an older node drops it. The
+// text of the version cannot tell, because a program that embeds a node reports its own.
+Result<void> check_master_release(const wire::MasterStatus& status,
+                                  const std::optional<Endpoint>& socket) {
+  if (status.now != WallTime()) return {};
+  const auto self = std::ranges::find(status.members, status.self, &wire::MasterRow::id);
+  const std::string at = self == status.members.end() ? "" : " at " + to_string(self->endpoint);
+  const std::string or_node = socket ? ", or the node at " + to_string(*socket) + "," : "";
+  return Error{
+      Errc::unsupported,
+      fmt::format("the master{} (version {}){} is older than release 1.1.0, the oldest that "
+                  "this client supports; upgrade the cluster to 1.1.0 first, or stop all "
+                  "masters and upgrade them together",
+                  at, for_terminal(status.version), or_node)};
 }
 
 Op<bool> masters_know(Call call, wire::AdminBody request) {

@@ -148,6 +148,8 @@ class Call {
   std::shared_ptr<State> state_;
 };
 
+// Fails with `unsupported` if the master that has sent this status is older than release 1.1.0.
+Result<void> check_master_release(const wire::MasterStatus&, const std::optional<Endpoint>& socket);
 // Yields false while the state has a lower format than this request needs, as during an upgrade.
 Op<bool> masters_know(Call, wire::AdminBody request);
 // Waits until the state has this format, which new masters reach in their first seconds. Fails with

@@ -40,10 +40,11 @@ struct PrivilegedWorkload {
 };
 
 struct HostPrivilegeReport {
+  bool is_enforced = true;  // Always true. Only for 1.1.0: its `doctor` reads this.
   std::vector<PrivilegedWorkload> workloads{};
   // The grants with these ids allow running code, but lack "host".
   std::vector<std::string> grants{};
-  CLUSTER_FIELDS(workloads, grants)
+  CLUSTER_FIELDS(is_enforced, workloads, grants)
   friend bool operator==(const HostPrivilegeReport&, const HostPrivilegeReport&) = default;
 };
 

@@ -85,12 +85,12 @@ struct DrainStatus {
   // Outputs that later tasks have yet to copy: "stage load of job sales-1f0c9a3b and 2 more".
   std::string needed_outputs{};
   bool is_complete = false;  // The machine may be shut down.
-  // After `drain_agents`, it says which other volumes have yet to leave the agent, and why.
+  // After `drain_matching`, it says which other volumes have yet to leave the agent, and why.
   std::string moving_volumes{};
   // The volumes whose newest backup the agent has. The drain waits for those that can get another.
   std::vector<std::string> needed_backups{};
   // The outputs and failure logs that would be lost with the agent: "the outputs of job train". A
-  // drain moves them, and is incomplete until then, unless `drain_agents` has forced it.
+  // drain moves them, and is incomplete until then, unless `drain_matching` has forced it.
   std::string job_files{};
   std::string job_files_problem{};  // Why they cannot move at present.
   CLUSTER_FIELDS(agent, moving_service, needed_outputs, is_complete, moving_volumes, needed_backups,

@@ -119,7 +119,7 @@ struct JobInfo {
   std::optional<JobFailure> cause{};       // The task that decided an unsuccessful end.
   std::vector<JobFailure> failed_tasks{};  // The first 100, or all with `JobOptions::tasks`.
   std::string why_waiting{};  // Only a watch sets it, when tasks wait without progress.
-  bool is_held = false;       // No task starts until `resume_job`. Lists have this member too.
+  bool is_held = false;       // No task starts until it is resumed. Lists have this member too.
   CLUSTER_FIELDS(id, name, kind, state, message, revision, service, version, role, task_class,
                  priority, submitted_at, ended_at, waits_for, counts, stages, spec, retried_at,
                  exit_code, cause, failed_tasks, why_waiting, is_held)
@@ -137,7 +137,7 @@ struct JobOptions {
 };
 
 struct StageOptions {
-  // The name of a stage. `retry_job` also takes several, separated by commas.
+  // The name of a stage. `JobApi::retry` also takes several, separated by commas.
   std::string stage{};
   CLUSTER_FIELDS(stage)
 };

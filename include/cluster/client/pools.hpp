@@ -107,7 +107,7 @@ struct PoolInfo {
 };
 
 struct DrainAgentsOptions {
-  // Drains each agent as `drain_agent` does, for machines that will return with their data.
+  // Drains each agent as `AgentApi::drain` does, for machines that will return with their data.
   bool keep_volumes = false;
   bool force = false;  // Leaves all volumes behind except those of ordered instances.
   // As in `ChangeOptions`.

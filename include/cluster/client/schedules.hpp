@@ -27,7 +27,7 @@ struct ScheduleInfo {
   std::vector<WallTime> waiting{};  // Times that have passed, and whose runs are still to begin.
   std::vector<std::string> waits_for{};  // The schedules whose next success it waits for.
   std::string message{};                 // The latest time that got no run, and why.
-  std::optional<JobSpec> spec{};         // As `set_schedule` takes it. Lists leave it out.
+  std::optional<JobSpec> spec{};         // As `ScheduleApi::set` takes it. Lists leave it out.
   std::uint64_t skipped = 0;  // The times that got no run since a run last began or succeeded.
   WallTime succeeded_at{};    // When a run last succeeded; 0: none is known.
   std::string active_run{};   // The id of the oldest run that has not ended.

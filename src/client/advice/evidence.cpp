@@ -26,6 +26,9 @@ void add_answer(Evidence& seen, const wire::AgentRows& agents) {
       seen.why_no_images = runs_images ? "" : feature.missing;
     }
     seen.active_agents += row.record.service == AgentRecord::Service::active ? 1 : 0;
+    // A refused agent responds, so its machine is not lost. Its problem has the remedy.
+    if (std::ranges::count(row.problems, wire::problem_outdated, &wire::AgentProblem::kind) > 0)
+      continue;
     if (row.record.state == AgentRecord::State::unreachable) {
       seen.unreachable_agents[name] = row.tasks;
     } else if (!row.connected) {

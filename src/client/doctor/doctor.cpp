@@ -155,9 +155,13 @@ Op<void> examine_masters(Call call, Evidence* seen) {
     seen->unreachable = reports ? reports->back().error : reports.error();
     co_return Result<void>();
   }
+  for (const MasterReport& report : *reports) {
+    auto supported = check_master_release(report.status, call.socket());
+    if (report.info.is_up && !supported) co_return supported;
+  }
   if (source->info.is_leader) {
     seen->leader = source->info.id;
-    if (source->status.now != WallTime()) seen->now = source->status.now;
+    seen->now = source->status.now;
     const wire::CheckAccess query{.right = Right::view};
     const auto access = co_await call.ask<wire::AccessAnswer>(query);
     if (access) seen->refusal = access->refusal;
@@ -179,8 +183,7 @@ Op<void> examine_masters(Call call, Evidence* seen) {
     if (report == reports->end()) continue;
     add_master_report(*report, source->info, one, *seen);
     one.is_unreached_leader = &*report == unreached_leader(*reports);
-    // A master that reports no clock is too old for a rolling upgrade; see `Call::check_release`.
-    if (one.is_up && report->status.now != WallTime()) {
+    if (one.is_up) {
       const auto metrics = co_await call.ask_at<wire::MetricsAnswer>(
           report->address, wire::GetMetrics(), report_timeout);
       one.is_outdated = metrics && reads_fewer_formats(metrics->metrics);
@@ -297,6 +300,8 @@ Op<std::vector<Finding>> diagnose_cluster(Call call, DiagnoseOptions query) {
     if (!read) co_return read.error();
   }
   auto examined = co_await examine_masters(call, &seen);
+  // All other findings would be its consequences, and their advice would be wrong.
+  if (!examined && examined.error().code == Errc::unsupported) co_return examined.error();
   if (examined && seen.leader) examined = co_await examine_workloads(call, &seen);
   if (examined && seen.leader) examined = co_await examine_volumes(call, &seen);
   if (examined && seen.leader) examined = co_await find_agents_of_masters(call, &seen);

@@ -342,6 +342,15 @@ TEST_CASE_METHOD(AdvisedCluster, "a master that has moved or lacks space is not 
   CHECK(findings().at(1).severity == FindingSeverity::advice);
 }
 
+TEST_CASE_METHOD(AdvisedCluster, "an agent that is refused for its release does not count as lost",
+                 "[client][doctor]") {
+  agents.rows[2].connected = false;
+  agents.rows[2].problems = {{.kind = wire::problem_outdated}};
+
+  CHECK(findings().size() == 1);
+  CHECK_THAT(first().what, Catch::Contains("older than release 1.1.0"));
+}
+
 TEST_CASE_METHOD(AdvisedCluster, "a master whose agent is refused is reported",
                  "[client][doctor]") {
   base.directories = {

@@ -55,6 +55,17 @@ TEST_CASE("a client sends nothing to a master that is older than 1.1.0", "[clien
   CHECK(error_of(client.agent_api().list()).context == "it has arrived");
 }
 
+TEST_CASE("the diagnosis of a master that is older than 1.1.0 names only that",
+          "[client][doctor]") {
+  ScriptedMaster master;
+  master.status = {.version = "1.0.0", .format = 11};
+
+  const Error error = error_of(master.connect(std::chrono::minutes(1)).monitoring_api().diagnose());
+
+  CHECK(error.code == Errc::unsupported);
+  CHECK_THAT(error.context, Catch::Contains("(version 1.0.0) is older than release 1.1.0"));
+}
+
 TEST_CASE("a client repeats a request until a new leader has raised the format",
           "[client][descriptors]") {
   ScriptedMaster master;
