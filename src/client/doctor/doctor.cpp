@@ -135,21 +135,9 @@ bool reads_fewer_formats(const Metrics& metrics) {
   return newest != metrics.end() && newest->value < registry::format_newest();
 }
 
-// Followers still name a leader for a moment after it has died, which is no fault of this client.
-Op<MasterReports> ask_until_leader_is_certain(Call call) {
-  const Time certain_at = call.host().now() + report_timeout;
-  while (true) {
-    const bool is_last = call.host().now() >= certain_at;
-    auto reports = co_await ask_all_members(call, report_timeout);
-    if (is_last || !reports || unreached_leader(*reports) == nullptr) co_return reports;
-    const auto slept = co_await call.sleep(lag_poll_interval);
-    if (!slept) co_return slept.error();
-  }
-}
-
 // Collects what the members report about themselves and each other.
 Op<void> examine_masters(Call call, Evidence* seen) {
-  const auto reports = co_await ask_until_leader_is_certain(call);
+  const auto reports = co_await ask_until_leader_is_certain(call, report_timeout);
   const MasterReport* source = reports ? best_informed(*reports) : nullptr;
   if (source == nullptr) {
     seen->unreachable = reports ? reports->back().error : reports.error();

@@ -130,6 +130,19 @@ Op<MasterReports> ask_all_members(Call call, Duration timeout) {
   co_return reports;
 }
 
+Op<MasterReports> ask_until_leader_is_certain(Call call, Duration timeout) {
+  // A master counts another one as reachable for up to three seconds after its last response.
+  const Time certain_at = call.host().now() + std::chrono::seconds(3);
+  constexpr Duration pause = std::chrono::milliseconds(100);
+  while (true) {
+    const bool is_last = call.host().now() >= certain_at;
+    auto reports = co_await ask_all_members(call, timeout);
+    if (is_last || !reports || unreached_leader(*reports) == nullptr) co_return reports;
+    const auto slept = co_await call.sleep(pause);
+    if (!slept) co_return slept.error();
+  }
+}
+
 const MasterReport* unreached_leader(const MasterReports& reports) {
   if (leader_of(reports) != nullptr) return nullptr;
   for (const MasterReport& follower : reports) {

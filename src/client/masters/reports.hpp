@@ -29,6 +29,9 @@ std::vector<Endpoint> entry_points(const Call&);
 
 // Asks all members of the cluster to which the entry points belong. Yields at least one report.
 Op<MasterReports> ask_all_members(Call, Duration timeout);
+// Followers still name a leader for a moment after it has died. This repeats `ask_all_members`
+// until an `unreached_leader` is gone, or certainly alive.
+Op<MasterReports> ask_until_leader_is_certain(Call, Duration timeout);
 
 // Returns the leader with the highest term, or null if no report comes from a leader.
 const MasterReport* leader_of(const MasterReports&);

@@ -25,11 +25,12 @@ Result<ClusterStatus> status_of_masters(const Result<MasterReports>& reports) {
     status.leader = leader->info;
     return status;
   }
-  std::string problem = no_leader_text(status.masters_up, status.masters);
   if (const MasterReport* leader = unreached_leader(*reports)) {
-    problem = "this client cannot reach the leader at " + to_string(leader->info.endpoint) +
-              ", not even through its followers (" + leader->info.problem + ")";
+    return Error{Errc::unreachable,
+                 "this client cannot reach the leader at " + to_string(leader->info.endpoint) +
+                     ", not even through its followers (" + leader->info.problem + ")"};
   }
+  std::string problem = no_leader_text(status.masters_up, status.masters);
   if (status.masters_up == 0) problem += " (" + reports->front().info.problem + ")";
   for (const std::string& one : status.disk_problems) problem += "; " + one;
   const bool can_elect = is_majority(status.masters_up, status.masters);
@@ -40,7 +41,7 @@ Op<ClusterStatus> summarize_cluster(Call call, ClusterStatusOptions query) {
   const Time began = call.host().now();
   Result<ClusterStatus> summary = ClusterStatus();
   while (true) {
-    const auto reports = co_await ask_all_members(call, status_response_timeout);
+    const auto reports = co_await ask_until_leader_is_certain(call, status_response_timeout);
     summary = status_of_masters(reports);
     if (summary) break;
     if (call.host().now() - began >= query.leader_timeout.value_or(call.timeout()))
