@@ -27,6 +27,7 @@
 #include "api/admin/agent_target.hpp"
 #include "api/admin/client.hpp"
 #include "api/wire/admin_body.hpp"
+#include "api/wire/member_messages.hpp"
 #include "cluster/client/options.hpp"
 #include "cluster/op.hpp"
 #include "runtime/host.hpp"
