@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 # After changing the version, run tools/bindings.
 project(cluster VERSION 1.1.0 LANGUAGES C CXX
         DESCRIPTION "A cluster manager as a library")

@@ -30,7 +30,7 @@ class Libcluster(ConanFile):
     def validate(self) -> None:
         if self.settings.os != "Linux":
             raise ConanInvalidConfiguration("libcluster needs Linux")
-        check_min_cppstd(self, 20)
+        check_min_cppstd(self, 23)
 
     def layout(self) -> None:
         cmake_layout(self)

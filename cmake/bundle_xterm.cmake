@@ -1,7 +1,7 @@
 # Writes OUTPUT/xterm/modules.js and OUTPUT/xterm/xterm.css for web/parts/xterm.js, from the CommonJS modules of xterm.js
 # in the directory MODULES. Without them, the list of modules is empty. Run as a script:
 #   cmake -DMODULES=/usr/share/nodejs -DOUTPUT=site -P cmake/bundle_xterm.cmake
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 set(files "")
 set(style "")
 if(EXISTS ${MODULES}/xterm/css/xterm.css)  # Version 5

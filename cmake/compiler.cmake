@@ -1,8 +1,14 @@
 # How this project's own sources are compiled. These are settings of the directory, not usage requirements of targets,
 # so a project that links our libraries inherits only the language standard.
+if((CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16) OR
+   (CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 22))
+  message(FATAL_ERROR "libcluster needs GCC 16 or clang 22, but ${CMAKE_CXX_COMPILER} has version "
+                      "${CMAKE_CXX_COMPILER_VERSION}. See docs/dependencies.md")
+endif()
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # There are none, and the scan would preprocess each source once more.
 add_library(cluster_options INTERFACE)
 add_library(cluster::options ALIAS cluster_options)
-target_compile_features(cluster_options INTERFACE cxx_std_20)
+target_compile_features(cluster_options INTERFACE cxx_std_23)
 
 set(is_cxx $<COMPILE_LANGUAGE:CXX>)
 set(is_gcc $<COMPILE_LANG_AND_ID:CXX,GNU>)
@@ -28,12 +34,10 @@ if(CLUSTER_WERROR STREQUAL "TESTED" AND NOT "${os_ID} ${os_VERSION_ID}" MATCHES 
 endif()
 if(CLUSTER_WERROR)
   add_compile_options($<${is_cxx}:-Werror>)
-  # These depend on inlining, and so on the members of a unity group. Only gcc 12 compiles every change.
-  if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
-    foreach(warning array-bounds free-nonheap-object maybe-uninitialized stringop-overflow stringop-overread)
-      add_compile_options($<${is_gcc}:-Wno-error=${warning}>)
-    endforeach()
-  endif()
+  # These depend on inlining, and so on the members of a unity group.
+  foreach(warning array-bounds free-nonheap-object maybe-uninitialized stringop-overflow stringop-overread)
+    add_compile_options($<${is_gcc}:-Wno-error=${warning}>)
+  endforeach()
 endif()
 if(CLUSTER_SANITIZE)
   add_compile_options(-fsanitize=${CLUSTER_SANITIZE} -fno-omit-frame-pointer)
@@ -43,7 +47,7 @@ if(CLUSTER_SANITIZE)
   endif()
 endif()
 
-# gcc 12 sees uninitialised variants where instrumented, or fully optimised, code has none.
+# gcc sees uninitialised variants where instrumented, or fully optimised, code has none.
 if(CLUSTER_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Release")
   add_compile_options($<${is_gcc}:-Wno-maybe-uninitialized>)
 endif()
@@ -58,6 +62,14 @@ set(cluster_section_flags -ffunction-sections -fdata-sections)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
   add_compile_options(${cluster_section_flags})
 endif()
+
+# cluster_shipped(TARGET): it runs on machines without the compiler, whose libstdc++ is older, so it contains its own.
+# That copy is private, because the system's libraries that it loads use theirs.
+function(cluster_shipped target)
+  if(NOT CLUSTER_SANITIZE)
+    target_link_options(${target} PRIVATE -static-libstdc++ -Wl,--exclude-libs,libstdc++.a)
+  endif()
+endfunction()
 
 find_program(CLUSTER_MOLD mold)
 if(CLUSTER_MOLD AND NOT CLUSTER_FUZZ AND NOT CMAKE_CROSSCOMPILING)

@@ -111,11 +111,10 @@ if(CLUSTER_CAPNP)
 endif()
 cluster_dependency(capnp DEBIAN "libcapnp-dev capnproto zlib1g-dev" FEDORA "capnproto-devel capnproto zlib-devel"
   FOUND CapnProto_FOUND LINK CapnProto::capnp)
-if(cluster_has_capnp AND CapnProto_VERSION VERSION_LESS 0.10 AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  add_library(cluster_kj_for_clang INTERFACE)
-  target_compile_options(cluster_kj_for_clang INTERFACE
-    "SHELL:-Xclang -include -Xclang \"${PROJECT_SOURCE_DIR}/src/runtime/framing/kj_for_clang.hpp\"")
-  list(APPEND cluster_link_capnp $<BUILD_INTERFACE:cluster_kj_for_clang>)
+if(cluster_has_capnp AND CapnProto_VERSION VERSION_LESS 0.10)
+  add_library(cluster_capnp_0_9 INTERFACE)
+  target_include_directories(cluster_capnp_0_9 SYSTEM INTERFACE ${PROJECT_SOURCE_DIR}/cmake/capnp_0_9)
+  list(APPEND cluster_link_capnp $<BUILD_INTERFACE:cluster_capnp_0_9>)
 endif()
 
 # The libraries use only fmt's headers, so that programs which link them need no fmt, or may have another version.

@@ -82,6 +82,7 @@ target_include_directories(cluster_program_version PRIVATE common)
 add_executable(cluster_program main.cpp)
 set_target_properties(cluster_program PROPERTIES OUTPUT_NAME cluster)
 target_link_libraries(cluster_program PRIVATE cluster_program_version cluster_malloc cluster_app)
+cluster_shipped(cluster_program)
 # A cluster cannot run tasks without the supervisor, so building the program also builds it.
 add_dependencies(cluster_program cluster_supervisor)
 install(TARGETS cluster_program RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT program)

@@ -1,6 +1,6 @@
 module libcluster.internal/bench/peers
 
-go 1.21
+go 1.27
 
 require (
 	github.com/hashicorp/raft v1.7.2

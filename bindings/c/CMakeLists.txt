@@ -12,6 +12,7 @@ target_link_options(cluster_c PRIVATE
 if(NOT CLUSTER_SANITIZE)
   target_link_options(cluster_c PRIVATE -Wl,--no-undefined)
 endif()
+cluster_shipped(cluster_c)
 cluster_unity(cluster_c)
 # The file is named after its ABI, not after the release.
 set(header ${PROJECT_SOURCE_DIR}/include/cluster/c.h)

@@ -1,3 +1,3 @@
 module libcluster.internal/cluster
 
-go 1.19
+go 1.27

@@ -1,5 +1,5 @@
 # Builds and installs the libraries of conanfile.py. res/layers.txt tells the recipe what each one links.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(cluster_conan LANGUAGES C CXX)
 
 set(CLUSTER_APPS OFF)

@@ -1,5 +1,5 @@
 # A project of its own, for an installed libcluster: see docs/library/databases.md.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(rocksdb_kv LANGUAGES C CXX)
 
 find_package(cluster REQUIRED)

@@ -12,7 +12,6 @@ endif()
 # C programs that see only the header and the library: a test with the strictest C settings, and the
 # example.
 enable_language(C)
-# The Python package is tested with Debian's Python, for which tools/setup installs cffi and pytest.
 # A sanitized library cannot be loaded into a program without sanitizers.
 if(NOT CLUSTER_SANITIZE)
   add_test(NAME "python: the package's demo and tests"

@@ -12,10 +12,10 @@ import zlib
 source, scratch, library, *test_arguments = sys.argv[1:]
 package = pathlib.Path(source).resolve() / "bindings" / "go"
 library = pathlib.Path(library).resolve()
-known = [*os.environ["PATH"].split(":"), "/usr/local/go/bin", "/usr/lib/go/bin", "/usr/lib/go-1.19/bin"]
+known = [*os.environ["PATH"].split(":"), "/usr/local/go/bin"]
 go = os.environ.get("CLUSTER_GO") or shutil.which("go", path=":".join(known))
 if go is None:
-    print("skipped: no Go is installed (Debian's golang-go, or go.dev); bindings/go was not tried")
+    print("skipped: no Go is installed; bindings/go was not tried")
     sys.exit(77)
 
 # The same file as for an installed package, but with the paths of this build.

@@ -7,6 +7,11 @@ import shutil
 import subprocess
 import sys
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools/acceptance.d"))
+import installation  # noqa: E402
+
+python = installation.Cache(offline=True).test_python()  # tools/setup installs it.
 source, scratch, library, supervisor, *pytest_arguments = sys.argv[1:]
 package = pathlib.Path(source) / "bindings" / "python"
 staged = pathlib.Path(scratch).resolve() / "python"
@@ -14,13 +19,13 @@ os.environ["PYTHONDONTWRITEBYTECODE"] = "1"
 
 shutil.rmtree(staged, ignore_errors=True)
 shutil.copytree(package, staged, ignore=shutil.ignore_patterns("__pycache__"))
-subprocess.run([sys.executable, pathlib.Path(source, "tools", "bindings"), "--python", staged], check=True)
+subprocess.run([python, pathlib.Path(source, "tools", "bindings"), "--python", staged], check=True)
 if supervisor:
     (staged / "pylibcluster" / "cluster-supervisor").symlink_to(os.path.abspath(supervisor))
 environment = {**os.environ, "CLUSTER_LIBRARY": os.path.abspath(library), "PYTHONPATH": str(staged),
                "CLUSTER_HEADER": str(pathlib.Path(source).resolve() / "include" / "cluster" / "c.h")}
-subprocess.run([sys.executable, "native_build.py"], cwd=staged, env=environment, check=True)
+subprocess.run([python, "native_build.py"], cwd=staged, env=environment, check=True)
 if not pytest_arguments:
-    subprocess.run([sys.executable, "-m", "pylibcluster.demo"], cwd=staged, env=environment, check=True)
-sys.exit(subprocess.run([sys.executable, "-m", "pytest", "-q", "-rfEs", "--durations=10", "-p", "no:cacheprovider",
+    subprocess.run([python, "-m", "pylibcluster.demo"], cwd=staged, env=environment, check=True)
+sys.exit(subprocess.run([python, "-m", "pytest", "-q", "-rfEs", "--durations=10", "-p", "no:cacheprovider",
                          "-o", "testpaths=tests", *pytest_arguments], cwd=staged, env=environment).returncode)

@@ -6,7 +6,7 @@ target_include_directories(state_digest PRIVATE ${PROJECT_SOURCE_DIR})
 cluster_precompiled(state_digest cluster_precompiled_program)
 cluster_cold(state_digest)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-find_program(CLUSTER_OTHER_COMPILER NAMES clang++ clang++-14 clang++-15 clang++-16 clang++-19)
+find_program(CLUSTER_OTHER_COMPILER NAMES clang++-22)
 if(CLUSTER_OTHER_COMPILER AND NOT CLUSTER_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_test(NAME determinism
            COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/tools/determinism

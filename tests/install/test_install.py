@@ -139,7 +139,7 @@ class Installed(unittest.TestCase):
         project = scratch("cxx_only")
         os.makedirs(project)
         with open(os.path.join(project, "CMakeLists.txt"), "w", encoding="utf-8") as file:
-            file.write("cmake_minimum_required(VERSION 3.25)\nproject(p LANGUAGES CXX)\n"
+            file.write("cmake_minimum_required(VERSION 4.4)\nproject(p LANGUAGES CXX)\n"
                        "find_package(cluster REQUIRED)\n")
         done = subprocess.run(["cmake", "-S", project, "-B", scratch("cxx_build"), "-G", "Ninja",
                                "-DCMAKE_PREFIX_PATH=" + self.prefix],

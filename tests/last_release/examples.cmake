@@ -1,6 +1,6 @@
 # Takes the place of the release's CMakeLists.txt: builds its examples on an installation of this tree, and defines their
 # tests. PROGRAMS is the folder of `cluster` and its supervisor.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(last_release LANGUAGES C CXX)
 find_package(cluster REQUIRED)
 

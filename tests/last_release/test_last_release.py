@@ -99,7 +99,7 @@ class LastRelease(unittest.TestCase):
 
     def test_the_samples_in_c_and_cpp_compile(self) -> None:
         for language, command in (("c", ["cc", "-std=c99", "-Werror=implicit", "-Werror=incompatible-pointer-types"]),
-                                  ("cpp", [CXX, "-std=c++20"])):
+                                  ("cpp", [CXX, "-std=c++23"])):
             with self.subTest(language):
                 (self.work / f"samples.{language}").write_text(samples.c_source(self.release, language))
                 run(*CACHE, *command, "-Iprefix/include", "-c", f"samples.{language}", cwd=self.work)

@@ -9,7 +9,7 @@ import unittest
 SELECTOR = pathlib.Path(__file__).resolve().parents[2] / "tools/test.d/affected.py"
 FILES = {
     ".gitignore": "build\n",
-    "CMakeLists.txt": """cmake_minimum_required(VERSION 3.25)
+    "CMakeLists.txt": """cmake_minimum_required(VERSION 4.4)
 project(small C)
 enable_testing()
 foreach(name a b)

@@ -9,7 +9,7 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 NAMES = "tools/bindings.d/call_names.txt"
-COMPILER = shutil.which("clang++-19") or shutil.which("c++")
+COMPILER = shutil.which("clang++-22") or shutil.which("c++")
 GROUP = """
 struct PaintOptions {
   %s
@@ -135,7 +135,7 @@ class CppGroups(unittest.TestCase):
     def compile(self, code, *flags):
         if not COMPILER:
             self.skipTest("no C++ compiler is installed")
-        subprocess.run([COMPILER, "-std=c++20", "-I", ROOT / "include", *flags, "-xc++", "-"],
+        subprocess.run([COMPILER, "-std=c++23", "-I", ROOT / "include", *flags, "-xc++", "-"],
                        text=True, input="#include <cluster/client.hpp>\n" + code, timeout=300, check=True)
 
     def test_programs_may_have_types_with_the_names_of_groups(self):

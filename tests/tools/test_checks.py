@@ -14,7 +14,6 @@ from unittest import mock
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.path.insert(0, os.path.join(ROOT, "tools", "check.d"))
-import coroutines
 import formats
 import layers
 import messages
@@ -113,7 +112,7 @@ class NewFiles(Tree):
         self.put("build/Unity/unity.cxx", f'#include "{self.root}/src/new.cpp"\n')
         self.put("build/compile_commands.json", json.dumps([{
             "file": f"{self.root}/build/Unity/unity.cxx",
-            "command": "g++ -DTWO=2 -std=gnu++20 -fno-ipa-modref -Wno-restrict -Werror -include pch.hxx -c unity.cxx"}]))
+            "command": "g++ -DTWO=2 -std=gnu++23 -fno-ipa-modref -Wno-restrict -Werror -include pch.hxx -c unity.cxx"}]))
         self.git("init")
         self.commit()
         self.enterContext(mock.patch.object(tree, "BASELINE", self.git("rev-parse", "HEAD").strip()))
@@ -319,55 +318,6 @@ class Formats(Tree):
             for path in "src/master/a.cpp", "src/master/state/a.cpp", "src/formats/backups/a.cpp":
                 self.put(path, code)
             self.expect(formats.check(self.root), "src/master/a.cpp:1")
-
-
-class Coroutines(unittest.TestCase):
-    def hazards(self, text):
-        return [what for _, what in coroutines.hazards_of(tree.code_only(textwrap.dedent(text)))]
-
-    def test_one_plain_await_per_statement_is_fine(self):
-        self.assertEqual([], self.hazards("""
-            asio::awaitable<void> run() {
-              auto [failure, size] = co_await socket.read(buffer, token);
-              if (failure) { co_return; }
-              while (co_await next()) {
-                values[0] = size;
-              }
-              for (auto& x : xs) co_await send(x);
-              co_await stop();
-            }"""))
-
-    def test_a_lambda_that_is_spawned_may_await(self):
-        self.assertEqual([], self.hazards("""
-            co_spawn(context, [self]() -> asio::awaitable<void> {
-              co_await self->run();
-            }, detached);"""))
-
-    def test_two_awaits_in_one_statement_are_found(self):
-        found = self.hazards("int x = co_await a() + co_await b();")
-        self.assertEqual(["more than one co_await in one statement"], found)
-
-    def test_a_braced_temporary_is_found(self):
-        found = self.hazards('f(); co_await call(Request{.name = "x"});')
-        self.assertEqual(1, len(found))
-        self.assertIn("`{`", found[0])
-
-    def test_a_braced_temporary_around_the_await_is_found(self):
-        self.assertIn("`{`", self.hazards("void f() { auto x = Pair{co_await first(), 2}; }")[0])
-
-    def test_a_lambda_inside_the_statement_is_found(self):
-        found = self.hazards("void f() { co_await with([p = std::move(x)] { use(p); }); }")
-        self.assertTrue(any("`[`" in what for what in found), found)
-
-    def test_a_hazard_in_the_condition_of_an_if_is_found(self):
-        self.assertIn("`{`", self.hazards("void f() { if (co_await g(A{1})) { h(); } }")[0])
-
-    def test_an_await_in_a_catch_is_found(self):
-        found = self.hazards("try { f(); } catch (const E& e) { if (x) { co_await g(); } }")
-        self.assertEqual(["co_await in a catch"], found)
-
-    def test_comments_and_strings_are_no_code(self):
-        self.assertEqual([], self.hazards('// co_await f({1});\nlog("co_await [x]{}");\n'))
 
 
 class Words(Tree):

@@ -5,7 +5,7 @@ import tempfile
 import unittest
 
 DISCOVERY = pathlib.Path(__file__).resolve().parents[1] / "discovery.cmake"
-PROJECT = f"""cmake_minimum_required(VERSION 3.25)
+PROJECT = f"""cmake_minimum_required(VERSION 4.4)
 project(small C)
 enable_testing()
 find_package(Catch2 REQUIRED)

@@ -16,7 +16,7 @@ FILES = SOURCES | {
     "CMakePresets.json": json.dumps({"version": 6, "configurePresets": [{
         "name": "dev", "generator": "Ninja", "binaryDir": "${sourceDir}/build/dev",
         "cacheVariables": {"CMAKE_EXPORT_COMPILE_COMMANDS": "ON", "CLUSTER_MINIMAL": "OFF"}}]}),
-    "CMakeLists.txt": f"""cmake_minimum_required(VERSION 3.25)
+    "CMakeLists.txt": f"""cmake_minimum_required(VERSION 4.4)
 project(small CXX)
 include("{ROOT}/cmake/unity.cmake")
 enable_testing()

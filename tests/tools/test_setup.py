@@ -141,7 +141,7 @@ class Setup(unittest.TestCase):
         self.assertIn("mesos-go", fetched.read_text())
 
     def test_a_required_package_must_not_fail(self):
-        self.assertIn("E: no cmake", self.setup(code=1, BROKEN="cmake"))
+        self.assertIn("E: no ninja-build", self.setup(code=1, BROKEN="ninja-build"))
 
     def test_ubuntu_gets_no_snap(self):
         self.assertIn("chromium", self.setup("--list"))

@@ -117,10 +117,12 @@ def check_tarball(cache: installation.Cache, release: str, folder: pathlib.Path)
 def check_wheels(cache: installation.Cache, release: str, folder: pathlib.Path) -> None:
     with bare_system(cache, release, folder.glob("*.whl")) as root:
         root.install("python3-venv")
+        # Debian's Python is older than the wheels require, but it shows whether they bring their libraries.
         # This machine's pip knows the package index.
         version = root.run("asking for Python's version", "python3 -V").split()[-1]
         steps.run("downloading what the wheels depend on", cache.python("pip", "pip") / "bin/pip", "download", "--dest",
-                  root.path / "files", "--only-binary", ":all:", "--python-version", version, *folder.glob("*.whl"))
+                  root.path / "files", "--ignore-requires-python", "--only-binary", ":all:",
+                  "--python-version", version, *folder.glob("*.whl"))
         root.run_as_user("the wheels", "\n".join([
-            "python3 -m venv venv", "venv/bin/pip install --no-index /files/*.whl",
+            "python3 -m venv venv", "venv/bin/pip install --ignore-requires-python --no-index /files/*.whl",
             "venv/bin/python -c 'import pylibcluster_client'", PYTHON_DEMO.format("venv/bin/python")]))

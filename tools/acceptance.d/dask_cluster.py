@@ -16,7 +16,7 @@ ROOT = HERE.parents[1]
 
 
 def install(cache: installation.Cache) -> pathlib.Path:
-    return cache.python("dask", "distributed==2026.11.0", "cryptography", "cffi") / "bin/python"
+    return cache.own_python("dask", "distributed==2026.11.0", "cryptography")
 
 
 def stage_package(build: pathlib.Path, python: pathlib.Path, directory: str) -> dict[str, str]:

@@ -9,6 +9,8 @@ import shutil
 import subprocess
 import tempfile
 
+PYTHON = "python3.15"  # The one that our Python packages require. Other systems' clients use Debian's.
+
 
 class Missing(Exception):
     """A client or tool is not there, so nothing can be said about it."""
@@ -53,7 +55,8 @@ class Cache:
                 (folder / "files").rename(path)
         return path
 
-    def python(self, name: str, *packages: str, debian: tuple[str, ...] = ()) -> pathlib.Path:
+    def python(self, name: str, *packages: str, debian: tuple[str, ...] = (),
+               interpreter: str = "/usr/bin/python3") -> pathlib.Path:
         """Returns a virtual environment with the packages. `debian` names Debian's packages of modules
         that PyPI has only as sources which do not compile."""
         environment = self.path / name
@@ -62,13 +65,21 @@ class Cache:
             return environment
         shutil.rmtree(environment, ignore_errors=True)
         self.path.mkdir(parents=True, exist_ok=True)
-        self._run("/usr/bin/python3", "-m", "venv", str(environment))
+        self._run(interpreter, "-m", "venv", str(environment))
         modules = next((environment / "lib").glob("python3*")) / "site-packages"
         for package in debian:
             shutil.copytree(self.debian(package) / "usr/lib/python3/dist-packages", modules, dirs_exist_ok=True)
         self._run(str(environment / "bin/pip"), "install", "-q", "--disable-pip-version-check", *packages)
         done.touch()
         return environment
+
+    def own_python(self, name: str, *packages: str) -> pathlib.Path:
+        """Returns the interpreter of an environment that can import pylibcluster, and has these packages too."""
+        return self.python(f"{name}-{PYTHON}", "cffi", *packages, interpreter=PYTHON) / "bin/python"
+
+    def test_python(self) -> pathlib.Path:
+        """Returns the interpreter that runs the tests of pylibcluster."""
+        return self.own_python("tests", "pytest")
 
     def python_source(self, environment: pathlib.Path, package: str, version: str) -> pathlib.Path:
         """Returns the unpacked source distribution of a package of PyPI."""

@@ -14,13 +14,13 @@ import steps
 
 STATE_MIB = 650
 MEMORY_MIB = 256
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(mine LANGUAGES C CXX)
 find_package(cluster REQUIRED)
 find_package(SQLite3 REQUIRED)
 add_executable(sqlite_shards sqlite_shards.cpp)
 target_include_directories(sqlite_shards PRIVATE ${ASIO})
-target_link_libraries(sqlite_shards PRIVATE cluster::replog SQLite::SQLite3)
+target_link_libraries(sqlite_shards PRIVATE cluster::replog SQLite3::SQLite3)
 """
 
 

@@ -47,7 +47,7 @@ def compile_with_newest(work: pathlib.Path) -> None:
 
 
 def compile_for_arm64(work: pathlib.Path) -> None:
-    compiler = (ARM_COMPILER, "-std=c++20", "-Wall", "-Wconversion", "-Werror", "-Iinclude", "-Isrc")
+    compiler = (ARM_COMPILER, "-std=c++23", "-Wall", "-Wconversion", "-Werror", "-Iinclude", "-Isrc")
     source, program = work / "checksums.cpp", work / "checksums"
     source.write_text(CHECKSUMS)
     steps.run("compiling CRC32C for arm64", *compiler, "-O2", "-static", source, "src/base/bytes/crc32c.cpp", "-o",

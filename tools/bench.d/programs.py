@@ -63,7 +63,7 @@ def libraft(build: Path) -> Path | None:
         return None
     program = path_of(build, "libraft_bench")
     sources = [f"bench/{name}.cpp" for name in ("libraft_bench", "log/measure", "log/processes")]
-    command = ["c++", "-std=c++20", "-O2", "-I.", "-o", str(program), *sources, *flags.stdout.split()]
+    command = ["c++", "-std=c++23", "-O2", "-I.", "-o", str(program), *sources, *flags.stdout.split()]
     if subprocess.run(command, cwd=ROOT, check=False).returncode != 0:
         raise Failure(f"cannot build {sources[0]}, which is written for libraft 0.15")
     return program

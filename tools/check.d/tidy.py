@@ -20,11 +20,9 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import compile_commands
 import tree
 
-PROGRAM = shutil.which("clang-tidy-19") or shutil.which("clang-tidy")
+PROGRAM = shutil.which("clang-tidy-22") or shutil.which("clang-tidy")
 # It names a commit for which the checks `tidy` and `edited` have passed.
 PASSED_FILE = "tools/check.d/tidy_passed.txt"
-# clang 19 rejects two operators of Cap'n Proto 0.9. The checks run nevertheless.
-FOREIGN_ERROR = re.compile(r"\S*/capnp/blob\.h:.*invalid operands")
 
 
 def commands_by_source(database: pathlib.Path) -> dict[str, str]:
@@ -54,17 +52,16 @@ def problems_of(program: str, config: pathlib.Path, command: str,
                            "-w", *flags_of(command)], capture_output=True, text=True, check=False)
     unit.unlink()
     errors = [line for line in done.stdout.splitlines() if ": error: " in line]
-    own = [line for line in errors if not FOREIGN_ERROR.match(line)]
-    if others and any("clang-diagnostic-error" in line for line in own):  # They do not compile together.
+    if others and any("clang-diagnostic-error" in line for line in errors):  # They do not compile together.
         return [line for file, stamp in stamps.items() for line in problems_of(program, config, command, {file: stamp})]
     if missing := re.search(r"'[^']+' file not found", done.stdout):  # Not generated yet, or not installed.
         tree.skip(f"{path}: {missing[0]}")
         return []
-    if done.returncode == 0 or (errors and not own):
+    if done.returncode == 0:
         for stamp in stamps.values():
             stamp.touch()
         return []
-    return own or [f"{path}: clang-tidy failed: {done.stderr[-1000:]}"]
+    return errors or [f"{path}: clang-tidy failed: {done.stderr[-1000:]}"]
 
 
 def unchecked_files(root: str) -> set[str]:

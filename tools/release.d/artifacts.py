@@ -120,7 +120,8 @@ class Release:
         self.test_on_bare_systems(bare_install.check_tarball, *bare_install.RELEASES)
 
     def wheels(self) -> None:
-        tools = self.cache.python("auditwheel", "auditwheel==6.4.2", "patchelf==0.17.2.4") / "bin"
+        tools = self.cache.python("auditwheel", "auditwheel==6.4.2", "patchelf==0.17.2.4",
+                                  interpreter=installation.PYTHON) / "bin"
         library = self.build / "bindings/c/libcluster.so.1"
         bindings = self.unpack_source("wheels") / "bindings"
         copy_library_licenses(library, bindings / "python")
@@ -143,7 +144,7 @@ class Release:
         if self.with_tests:
             conan = ["env", f"CONAN_HOME={self.work}/home", str(self.cache.python("conan", "conan==2.21.0") / "bin/conan")]
             output_of(*conan, "profile", "detect")
-            steps.run("conan create", *conan, "create", "--no-remote", "-s", "compiler.cppstd=20",
+            steps.run("conan create", *conan, "create", "--no-remote", "-s", "compiler.cppstd=23",
                       "-c", "tools.cmake.cmaketoolchain:generator=Ninja", self.unpack_source("conan"))
 
 

@@ -24,5 +24,5 @@ find_fuzz_compiler() {
 # Takes the clang that the project is tested with, if it works with this machine's standard library.
 find_demo_compiler() {
   printf '#include <chrono>\n#include <ranges>\nint main() {}\n' |
-    clang++-19 -std=c++20 -x c++ - -o /dev/null 2>/dev/null && echo clang++-19
+    clang++-22 -std=c++23 -x c++ - -o /dev/null 2>/dev/null && echo clang++-22
 }

@@ -34,7 +34,7 @@ class ClusterOptions(TypedDict, total=False):
     workers: int  # Default: as many as the agents have room for, at most 64.
     #: Those of each worker. Default: "cpus:1", and its share of an agent's memory.
     resources: str
-    image: str  # A container image with Python, as in "python:3.11". Default: the agents' machines.
+    image: str  # A container image with Python, as in "python:3.15". Default: the agents' machines.
     role: str  # The role whose share of the cluster it uses.
     project: str  # Default: CLUSTER_PROJECT, or else the user's only one.
     name: str  # Shown in lists. Default: the program's name.

@@ -25,6 +25,7 @@ target_link_options(cluster_mesos_jni PRIVATE
 set_target_properties(cluster_mesos_jni PROPERTIES OUTPUT_NAME mesos NO_SONAME ON
   CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON
   LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/mesos.map)
+cluster_shipped(cluster_mesos_jni)
 cluster_unity(cluster_mesos_jni)
 # Where Debian's Java looks for native libraries.
 install(TARGETS cluster_mesos_jni LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR}/jni COMPONENT tools)

@@ -19,7 +19,7 @@ add_library(cluster_mesos_messages STATIC ${message_sources})
 add_library(cluster::mesos_messages ALIAS cluster_mesos_messages)
 set_target_properties(cluster_mesos_messages PROPERTIES EXPORT_NAME mesos_messages POSITION_INDEPENDENT_CODE ON)
 target_include_directories(cluster_mesos_messages SYSTEM PUBLIC $<BUILD_INTERFACE:${generated}>)
-target_compile_features(cluster_mesos_messages PUBLIC cxx_std_20)
+target_compile_features(cluster_mesos_messages PUBLIC cxx_std_23)
 # Without NDEBUG, libprotobuf writes to stderr when a client sends text that is not UTF-8.
 target_compile_definitions(cluster_mesos_messages PRIVATE NDEBUG)
 # Debug information would triple the time that this generated code takes to compile.

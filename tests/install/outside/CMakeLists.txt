@@ -1,5 +1,5 @@
 # An independent project that knows only the installed package.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(outside LANGUAGES C CXX)
 
 find_package(cluster 1.1 REQUIRED)
@@ -45,7 +45,7 @@ foreach(header IN LISTS headers)
 endforeach()
 add_library(headers OBJECT ${header_sources})
 target_include_directories(headers PRIVATE ${include_dirs})
-target_compile_features(headers PRIVATE cxx_std_20)
+target_compile_features(headers PRIVATE cxx_std_23)
 # Parsing the standard library for each header would take most of the test's time. `tools/check alone` verifies that
 # a header includes the standard headers that it uses.
 target_precompile_headers(headers PRIVATE <chrono> <functional> <map> <memory> <optional> <stop_token> <string>
