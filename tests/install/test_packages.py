@@ -59,7 +59,7 @@ class Packages(unittest.TestCase):
             shutil.copy(self.files[package], os.path.join(self.tmp, package + ".deb"))
 
     def inside(self, command, **more):
-        environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/tmp", "LC_ALL": "C.UTF-8", **more}
+        environment = {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/tmp", "LC_ALL": "C.UTF-8", **more}
         return run("chroot", self.root, "sh", "-c", f"cd /tmp && {command}", env=environment)
 
     def other_package(self, name, version, files):

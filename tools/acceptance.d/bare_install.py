@@ -99,9 +99,10 @@ def check_single_packages(cache: installation.Cache, release: str, folder: pathl
         follow_readme(root)
         root.install("/files/libcluster1_*.deb", "/files/python3-pylibcluster_*.deb")
         root.run_as_user("the demo in Python", PYTHON_DEMO.format("python3"))
-        root.install("/files/libcluster-dev_*.deb", "g++", "cmake", "ninja-build", "pkg-config")
+        root.install("/files/libcluster-dev_*.deb", "pkg-config")
+        root.copy_toolchain()
         root.run_as_user("programs in C and C++", BUILD_C_AND_CPP)
-        root.install("/files/golang-libcluster-dev_*.deb", "golang-go")
+        root.install("/files/golang-libcluster-dev_*.deb")
         root.run_as_user("a program in Go", BUILD_GO)
 
 

@@ -22,6 +22,7 @@ def run(_build: pathlib.Path, cache: installation.Cache) -> None:
     with tempfile.TemporaryDirectory(prefix="cluster-debian13-", dir="/var/tmp") as directory:
         root = debian_root.DebianRoot(cache, "trixie", pathlib.Path(directory, "root"))
         root.clone()
+        root.copy_toolchain()
         demo = root.run("tools/demo, which must leave no server", "cd /src; tools/demo; tools/demo --full" + NO_SERVERS)
         print(demo.splitlines()[-1])
         # Without the programs of agents, the system tests of networks and the ingress would be skipped.

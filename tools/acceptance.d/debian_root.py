@@ -23,6 +23,7 @@ exec env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin HOME=/root LANG=C.UTF-8 DEBIA
 LOG_IN = """id alice || useradd --create-home --shell /bin/bash alice
 if [ -d /dev/net ]; then mount -t tmpfs -o mode=755 tmpfs /dev/net && mknod -m 666 /dev/net/tun c 10 200; fi
 su --login alice -c 'bash -eux -o pipefail /script'"""
+TOOLCHAIN = ("cc", "c++", "gcc", "g++", "cmake", "cpack", "ctest", "go")
 
 
 def mirror() -> list[str]:
@@ -68,6 +69,25 @@ class DebianRoot:
     def install(self, *packages: str) -> None:
         self.run(f"installing {' '.join(packages)}",
                  f"apt-get -q update && apt-get -qy --no-install-recommends install {' '.join(packages)}")
+
+    def copy_toolchain(self) -> None:
+        """Gives the system this machine's GCC, CMake and Go, because Debian's are too old."""
+        def said(*command: str) -> str:
+            return subprocess.check_output(command, text=True).strip()
+
+        programs = [pathlib.Path(path) for name in TOOLCHAIN if (path := shutil.which(name))]
+        gcc = pathlib.Path(said("g++", "-print-libgcc-file-name")).resolve().parents[4]
+        cmake = pathlib.Path(str(shutil.which("cmake"))).resolve().parents[1]
+        if pathlib.Path("/usr") in (gcc, cmake):
+            raise installation.Missing("it needs GCC and CMake in folders of their own, not in /usr")
+        steps.run("copying the toolchain", "cp", "-a", "--parents", gcc, cmake, said("go", "env", "GOROOT"), self.path)
+        for program in programs:
+            if program.parent == pathlib.Path("/usr/local/bin"):  # It is a link or a wrapper.
+                shutil.copy(program, self.path / "usr/local/bin", follow_symlinks=False)
+            else:
+                (self.path / "usr/local/bin" / program.name).symlink_to(program)
+        (self.path / "etc/ld.so.conf.d/00-gcc.conf").write_text(f"{gcc}/lib\n{gcc}/lib64\n")
+        self.install("g++", "ninja-build")  # The first brings the C library's headers, and runs ldconfig.
 
     def clone(self) -> None:
         """Puts the committed source into /src."""

@@ -16,7 +16,8 @@ NAME = COMMIT[:8]
 PROGRAMS = ("cluster", "cluster-supervisor")
 SHARDS = "examples/sqlite_shards"
 SHORT_BUILD = ("-DCLUSTER_UNITY=ON", "-DCMAKE_CXX_FLAGS=-O0", "-DCLUSTER_COLD_FLAGS=", "-DCLUSTER_WERROR=OFF")
-CLANG = ("-DCMAKE_C_COMPILER=clang-22", "-DCMAKE_CXX_COMPILER=clang++-22")  # It compiles faster than g++.
+# That release was built with Debian's compiler, and Cap'n Proto's headers keep it from building with a newer one.
+ITS_COMPILER = ("-DCMAKE_C_COMPILER=/usr/bin/gcc", "-DCMAKE_CXX_COMPILER=/usr/bin/g++")
 SQLITE_HEADER = pathlib.Path("/usr/include/sqlite3.h")
 
 
@@ -57,7 +58,7 @@ def compile_in(source: pathlib.Path, *examples: str) -> pathlib.Path:
     jobs = os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or str(len(os.sched_getaffinity(0)))
     for command in (["git", "-C", str(ROOT), "archive", "--output", str(source / "source.tar"), COMMIT],
                     ["tar", "-xf", "source.tar"],
-                    ["cmake", "--preset", "dev", *SHORT_BUILD, *(CLANG if shutil.which("clang++-22") else ())],
+                    ["cmake", "--preset", "dev", *SHORT_BUILD, *ITS_COMPILER],
                     ["ninja", "-C", "build/dev", "-j", jobs, "cluster_program", *examples]):
         with open(log, "ab") as output, subprocess.Popen(command, cwd=source, stdout=output, stderr=output) as process:
             try:

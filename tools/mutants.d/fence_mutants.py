@@ -23,7 +23,7 @@ MUTANTS = [
     ("an upload is collected while its job is in the log", "src/master/jobs/upload_collector.cpp",
      '? "listed" :', '? "confirmed" :', (), ("jobs/task_inputs_test",)),
     ("a size limit admits one more", "src/master/state/size_rules.cpp",
-     "+ more > limit)", "+ more > limit + 1)", (), COMBINED),
+     "+ more) > limit)", "+ more) > limit + 1)", (), COMBINED),
     ("a project is released while its database runs", "src/master/controllers/migration/requests/transition.cpp",
      "!(is_fenced ? report->task : report->batch).empty()", "!report->batch.empty()", (), COMBINED),
     ("tasks use a volume whose identity is not switched yet", "src/agentlib/storage/staging.cpp",

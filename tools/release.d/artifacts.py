@@ -113,9 +113,7 @@ class Release:
         self.test_on_bare_systems(bare_install.check_debian_packages, own_release())
 
     def tarball(self) -> None:
-        has_oldest_glibc = own_release() == bare_install.RELEASES[0]
-        origin = ["--build", str(self.build)] if self.given_build or has_oldest_glibc else ["--isolated"]
-        steps.run("making the tarball", "tools/tarball", "--output", self.output, *origin)
+        steps.run("making the tarball", "tools/tarball", "--output", self.output, "--build", self.build)
         self.test_installation("test_tarball.py")
         self.test_on_bare_systems(bare_install.check_tarball, *bare_install.RELEASES)
 
