@@ -41,9 +41,9 @@ std::string backup_fuzz_start(const BackupHead& head) {
 std::string backup_fuzz_whole() {
   test::SnapshotText out;
   BackupWriter writer(out);
-  bool is_written = writer.begin(backup_fuzz_head()) && writer.put_snapshot("state") &&
-                    writer.put_entries({{Position(4), Bytes("a")}, {Position(7), Bytes("b")}}) &&
-                    writer.finish();
+  const std::vector<Entry> entries{{Position(4), Bytes("a")}, {Position(7), Bytes("b")}};
+  const bool is_written = writer.begin(backup_fuzz_head()) && writer.put_snapshot("state") &&
+                          writer.put_entries(entries) && writer.finish();
   CLUSTER_CHECK(is_written, "a backup can be written");
   return out.bytes;
 }

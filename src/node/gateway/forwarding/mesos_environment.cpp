@@ -25,8 +25,8 @@ Result<std::map<std::string, std::string>> mesos_environment(
     const Client& client, const MesosEnvironmentOptions& options) {
   const auto masters = gateway::find_master_origins(client, !options.proxy).get();
   if (!masters) return masters.error();
-  const std::vector<gateway::HttpOrigin> used =
-      options.proxy ? std::vector{gateway::HttpOrigin{.endpoint = *options.proxy}} : *masters;
+  std::vector<gateway::HttpOrigin> used = *masters;
+  if (options.proxy) used.assign(1, {.endpoint = *options.proxy});
   const bool is_https = used.front().is_https;
   std::map<std::string, std::string> variables{
       {"LIBPROCESS_IP", framework_host_for(masters->front().endpoint)},
