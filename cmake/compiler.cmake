@@ -64,10 +64,12 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
 endif()
 
 # cluster_shipped(TARGET): it runs on machines without the compiler, whose libstdc++ is older, so it contains its own.
-# That copy is private, because the system's libraries that it loads use theirs.
+# The system's libraries that it loads use the system's copy. They must not call the target's instances of templates such
+# as std::call_once, which belong to the other copy, so the target exports no C++ symbols. Libraries have their own lists.
 function(cluster_shipped target)
   if(NOT CLUSTER_SANITIZE)
-    target_link_options(${target} PRIVATE -static-libstdc++ -Wl,--exclude-libs,libstdc++.a)
+    target_link_options(${target} PRIVATE -static-libstdc++
+      $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:LINKER:--version-script=${PROJECT_SOURCE_DIR}/cmake/no_exports.map>)
   endif()
 endfunction()
 
