@@ -34,7 +34,8 @@ class Subproject(unittest.TestCase):
         self.build = os.path.join(project, "build")
         os.mkdir(project)
         with open(os.path.join(project, "CMakeLists.txt"), "w", encoding="utf-8") as file:
-            file.write(f"cmake_minimum_required(VERSION 4.4)\nproject(mine LANGUAGES CXX)\n{how}\n"
+            file.write(f"cmake_minimum_required(VERSION 4.4)\nproject(mine LANGUAGES CXX)\n"
+                       f"set(CMAKE_CXX_SCAN_FOR_MODULES OFF)\n{how}\n"
                        f'add_executable(mine "{SOURCE}/tests/install/outside/{program}.cpp")\n'
                        f"target_link_libraries(mine PRIVATE cluster::{library})\ninstall(TARGETS mine)\n")
         run("cmake", "-S", project, "-B", self.build, "-G", "Ninja", f"-DCMAKE_CXX_COMPILER={CXX}", "-DCLUSTER_UNITY=ON",

@@ -48,7 +48,7 @@ def show_fields(names: Mapping[str, Any]) -> None:
         if not isinstance(kind, type):
             continue
         fields = {name: getattr(type_of, "__forward_arg__", type_of)
-                  for name, type_of in kind.__dict__.get("__annotations__", {}).items()
+                  for name, type_of in inspect.get_annotations(kind).items()
                   if not name.startswith("_")}
         if not fields:
             continue

@@ -91,7 +91,7 @@ def _find(name: str) -> ModuleSpec | None:
     specs = (finder.find_spec(name, path) for finder in sys.meta_path)
     try:
         return next(filter(None, specs), None)
-    except KeyError:  # It is a folder without an `__init__.py`, in a package that is not imported here.
+    except (KeyError, ModuleNotFoundError):  # It is a folder without an `__init__.py`, in a package that is not imported here.
         spec = ModuleSpec(name, None, is_package=True)
         spec.submodule_search_locations = [os.path.join(folder, name.rpartition(".")[2]) for folder in path or []]
         return spec

@@ -77,13 +77,26 @@ class Loop(_EventLoop):  # type: ignore[misc]
     def has_ready(self) -> bool:
         return not self.is_over and bool(self._ready)
 
+    @contextlib.contextmanager
+    def _running(self) -> Iterator[None]:
+        """Makes this the thread's loop. A test may itself be a task, and a thread runs one at a time."""
+        outer = asyncio._get_running_loop()
+        task = None if outer is None else asyncio.current_task(outer)
+        if outer is not None and task is not None:
+            asyncio._leave_task(outer, task)
+        asyncio._set_running_loop(self)
+        try:
+            yield
+        finally:
+            asyncio._set_running_loop(outer)
+            if outer is not None and task is not None:
+                asyncio._enter_task(outer, task)
+
     def turn(self, is_awake: bool = True) -> None:
         """Runs everything that is due at this moment. If the process may be paused (not
         `is_awake`), it runs only after the library has delivered an event, which the library
         does not do during a pause."""
-        outer = asyncio._get_running_loop()  # A test may itself be a coroutine.
-        asyncio._set_running_loop(self)
-        try:
+        with self._running():
             for _ in range(TURNS_MAX):
                 ready = len(self._ready)
                 for reader in list(self._readers.values()):
@@ -102,8 +115,6 @@ class Loop(_EventLoop):  # type: ignore[misc]
                     handle = self._ready.popleft()
                     if not handle.cancelled():
                         handle._run()
-        finally:
-            asyncio._set_running_loop(outer)
 
     def next_at(self) -> float | None:
         """Returns when the loop has something to do next if no event comes from outside."""
@@ -115,14 +126,10 @@ class Loop(_EventLoop):  # type: ignore[misc]
         """Closes all coroutines that have not ended, after the run. Nothing that they do has an
         effect."""
         self.is_over = True
-        outer = asyncio._get_running_loop()
-        asyncio._set_running_loop(self)
-        try:
+        with self._running():
             while self._tasks:
                 task, _ = self._tasks.popitem()
                 _close(task.get_coro())
-        finally:
-            asyncio._set_running_loop(outer)
 
     # The interface that asyncio requires of a loop.
 
