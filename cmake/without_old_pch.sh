@@ -6,4 +6,6 @@
 pch="$1"
 shift
 case " $* " in *" c++-header "*) rm -f "$pch" ;; esac
+# Only gcc gets this option. ccache cannot recognize gcc behind a wrapper, and would then compare the times of headers.
+case " $* " in *" -fpch-preprocess "*) export CCACHE_COMPILERTYPE=gcc ;; esac
 exec "$@"

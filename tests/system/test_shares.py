@@ -30,7 +30,8 @@ DECLARED = {
     ("src/master/operator/request_listener.hpp", "ListenerLimits"):
         "sessions_max=connections requests_max=each message_size_max=each",
     ("src/registry/service/key_service.hpp", "KeyServiceLimits"): "questions=requests watches=requests",
-    ("src/api/admin/relay/hub_core.hpp", "HubLimits"): "connections_max=relays of_caller_max=relays of_agent_max=agent_relays",
+    ("src/api/admin/relay/hub_core.hpp", "HubLimits"):
+        "connections_max=relays of_caller_max=relays of_agent_max=agent_relays forwarded_clients_max=connections",
     ("src/master/controllers/notices/core.hpp", "NoticeTuning"): "calls_max=pace notices_max=webhooks record_size_max=renewable",
     ("src/runtime/http/limits.hpp", "HttpLimits"): """
         connections_max=anonymous header_size_max=each body_size_max=each untaken_max=each pipelined_max=each unsent_max=each""",
