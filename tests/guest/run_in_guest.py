@@ -77,7 +77,9 @@ def make_root(root: str, busybox: str, programs: list[list[str]], files: list[st
     for path in [program[0] for program in programs] + files:
         put(root, path, path)
         for library in libraries_of(path):
-            put(root, library, os.path.realpath(library))
+            # Without ld.so.cache, libraries are found only in the usual folders, and the compiler's may be elsewhere.
+            is_usual = library.startswith(("/lib", "/usr/lib"))
+            put(root, library if is_usual else "/lib/" + os.path.basename(library), os.path.realpath(library))
     with open(f"{root}/etc/passwd", "w", encoding="utf-8") as accounts:
         accounts.write("root:x:0:0::/:/bin/sh\nnobody:x:65534:65534::/:/bin/sh\n")
     commands = "\n".join(f"{shlex.join(program)} || [ $? = {SKIPPED} ] || failures=$((failures + 1))"

@@ -24,7 +24,8 @@ class Tarball(unittest.TestCase):
         hide(BUILD, SOURCE)
 
         linked = re.findall(r"(\S+)\.so\S* => (.*)", run("ldd", scratch("unpacked/bin/cluster")))
-        of_the_system = {"libc", "libm", "libpthread", "libgcc_s", "libstdc++", "libz", "libzstd", "libssl", "libcrypto"}
+        of_the_system = {"libc", "libm", "libdl", "libpthread", "libgcc_s", "libstdc++", "libz", "libzstd", "libssl",
+                         "libcrypto"}
         self.assertEqual({name for name, path in linked if not path.startswith(scratch("unpacked"))},
                          of_the_system & {name for name, _ in linked})
         program = scratch("cluster")

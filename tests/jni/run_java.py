@@ -18,6 +18,8 @@ import check_functions
 
 HERE = pathlib.Path(__file__).resolve().parent
 JAR = "org/apache/mesos/mesos/1.11.0/mesos-1.11.0-shaded-protobuf.jar"
+# Java warns of each native library, and of the protobuf in Mesos' jar, unless it is told to allow them.
+JAVA = ("java", "-Xcheck:jni", "--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow")
 
 
 def skip(reason: str) -> None:
@@ -28,7 +30,7 @@ def skip(reason: str) -> None:
 def run(master: int, library: str, path: str, *program: str) -> str:
     """Returns what is wrong with a run of the program, or an empty string."""
     environment = dict(os.environ, MESOS_NATIVE_JAVA_LIBRARY=library)
-    command = ["java", "-Xcheck:jni", "-Xshare:auto", "-XX:TieredStopAtLevel=1", "-cp", path, program[0],
+    command = [*JAVA, "-Xshare:auto", "-XX:TieredStopAtLevel=1", "-cp", path, program[0],
                f"127.0.0.1:{master}", *program[1:]]
     done = subprocess.run(command, env=environment, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           timeout=300, check=False)

@@ -120,7 +120,7 @@ def meet_in_zookeeper(java: list[str], environment: dict[str, str], scratch: str
 
 def main() -> None:
     library, scratch = str(pathlib.Path(sys.argv[1]).resolve()), pathlib.Path(sys.argv[2])
-    java = ["java", "-Xcheck:jni", "-XX:TieredStopAtLevel=1", "-cp", run_java.class_path(scratch / "log-classes")]
+    java = [*run_java.JAVA, "-XX:TieredStopAtLevel=1", "-cp", run_java.class_path(scratch / "log-classes")]
     environment = dict(os.environ, MESOS_NATIVE_JAVA_LIBRARY=library)
     with tempfile.TemporaryDirectory(dir=scratch) as folder:
         share_log(java, environment, folder)

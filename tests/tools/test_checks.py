@@ -112,7 +112,8 @@ class NewFiles(Tree):
         self.put("build/Unity/unity.cxx", f'#include "{self.root}/src/new.cpp"\n')
         self.put("build/compile_commands.json", json.dumps([{
             "file": f"{self.root}/build/Unity/unity.cxx",
-            "command": "g++ -DTWO=2 -std=gnu++23 -fno-ipa-modref -Wno-restrict -Werror -include pch.hxx -c unity.cxx"}]))
+            "command": f"g++ -DTWO=2 -isystem {ROOT}/cmake/capnp_0_9 -std=gnu++23 "
+                       "-fno-ipa-modref -Wno-restrict -Werror -include pch.hxx -c unity.cxx"}]))
         self.git("init")
         self.commit()
         self.enterContext(mock.patch.object(tree, "BASELINE", self.git("rev-parse", "HEAD").strip()))

@@ -33,7 +33,8 @@ class Programs:
         subprocess.run(["javac", "-cp", ":".join(map(str, jars)), "-d", self.folder,
                         *(TESTS / f"java/{name}.java" for name in names)], check=True)
         class_path = ":".join(str(bed.install(path, path.name)) for path in [*jars, self.folder])
-        self.java = ["java", "-Xcheck:jni", "-cp", class_path]
+        self.java = ["java", "-Xcheck:jni", "--enable-native-access=ALL-UNNAMED",
+                     "--sun-misc-unsafe-memory-access=allow", "-cp", class_path]
         self.executor = f"exec java -cp '{class_path}' TestExecutor"
         if isinstance(bed, testbeds.Local):  # Its agents do not find a library that is not installed.
             self.executor = f"MESOS_NATIVE_JAVA_LIBRARY='{library}' {self.executor}"

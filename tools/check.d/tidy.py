@@ -31,7 +31,7 @@ def commands_by_source(database: pathlib.Path) -> dict[str, str]:
 
 
 def nearest_command(path: pathlib.Path, commands: dict[str, str]) -> str:
-    return commands[max(commands, key=lambda source: len(os.path.commonprefix([source, str(path)])))]
+    return commands[max(commands, key=lambda source: len(os.path.commonpath([source, path])))]
 
 
 def flags_of(command: str) -> list[str]:

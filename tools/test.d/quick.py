@@ -70,6 +70,10 @@ def separate(build: str, changed: set[str]) -> None:
     affected.output_of("ninja", "-C", build, "build.ninja")  # Finds new tests.
 
 
+def common_start(one: str, other: str) -> int:
+    return next((i for i, (a, b) in enumerate(zip(one, other)) if a != b), min(len(one), len(other)))
+
+
 class Selection:
     def __init__(self, build: str, changed: set[str]) -> None:
         self.build = build
@@ -80,7 +84,7 @@ class Selection:
         self.compiled = {sources[name] for name in changed & sources.keys()}
         own = {name for name in changed if name.startswith(OWN_PROGRAMS) and name.endswith(affected.COMPILED)}
         # A header belongs to the source with the most similar path.
-        self.own_programs = {sources[max(sources, key=lambda source: len(os.path.commonprefix([source, name])))]
+        self.own_programs = {sources[max(sources, key=lambda source: common_start(source, name))]
                              for name in own}
         self.scripts = {os.path.abspath(name) for name in changed if name.startswith(OWN_PROGRAMS)}
         self.scripts &= {path for test in self.tests for path in test.paths}

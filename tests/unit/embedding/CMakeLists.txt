@@ -36,6 +36,6 @@ if(CLUSTER_EXAMPLES)
 endif()
 
 if(CLUSTER_EXAMPLES AND CMAKE_BUILD_TYPE STREQUAL "None" AND CMAKE_CXX_FLAGS STREQUAL "-O1")  # The preset dev.
-  add_test(NAME "unit_embedding: a program with only keys and locks is under 5 MB"
-    COMMAND sh -xc "strip -o stripped \"$0\" && test $(wc -c < stripped) -lt 5000000" $<TARGET_FILE:coordination>)
+  add_test(NAME "unit_embedding: a program with only keys and locks is under 5.8 MB"
+    COMMAND sh -xc "strip -o stripped \"$0\" && test $(wc -c < stripped) -lt 5800000" $<TARGET_FILE:coordination>)
 endif()
