@@ -14,6 +14,14 @@ import dask.config
 import distributed
 
 KEYS_VARIABLE = "CLUSTER_DASK_KEYS"
+# This does for the Nanny and the worker's process what `_Security` in dask.py does for the driver.
+TLS_PRELOAD = """
+import ssl
+
+def dask_setup(server):
+    for context in server.connection_args["ssl_context"], *(listener.ssl_context for listener in server.listeners):
+        context.options |= getattr(ssl, "OP_IGNORE_UNEXPECTED_EOF", 0)
+"""
 
 
 def address_towards(url: str) -> str:
@@ -37,6 +45,9 @@ def configure_nanny() -> None:
 async def work(scheduler: str, options: dict[str, Any]) -> None:
     if keys := os.environ.pop(KEYS_VARIABLE, ""):
         options["security"] = distributed.Security(require_encryption=True, **json.loads(keys))
+        for option, key in ("preload", "distributed.worker.preload"), ("preload_nanny", "distributed.nanny.preload"):
+            given = options.get(option) or dask.config.get(key)
+            options[option] = [TLS_PRELOAD, *([given] if isinstance(given, str) else given)]
     if "interface" not in options:
         options.setdefault("host", address_towards(scheduler))
     if "port" in options:

@@ -15,6 +15,7 @@ import json
 import logging
 import math
 import os
+import ssl
 import sys
 import time
 from collections.abc import Mapping, Sequence
@@ -42,6 +43,18 @@ _GOLDEN_RATIO = (1 + math.sqrt(5)) / 2  # The fractions of its multiples are spr
 _CHECK_INTERVAL = 0.25  # Seconds
 _ABANDON_AFTER = "30s"  # It can be short, because a driver that was only suspended submits the job again.
 _WORKER_KEYS = ("tls_ca_file", "tls_worker_cert", "tls_worker_key", "tls_client_cert", "tls_client_key")
+
+
+class _Security(Security):
+    """Dask closes connections without TLS's notice, and OpenSSL would answer that with an alert. If the alert cannot be
+    sent, Python leaves the error for the thread's next connection (https://github.com/python/cpython/issues/148594).
+    Dask's messages have lengths, so it notices a truncated one anyway."""
+
+    def _get_tls_context(self, tls: Mapping[str, Any], purpose: ssl.Purpose) -> ssl.SSLContext | None:
+        context: ssl.SSLContext | None = super()._get_tls_context(tls, purpose)
+        if context is not None:
+            context.options |= ssl.OP_IGNORE_UNEXPECTED_EOF
+        return context
 
 
 class DaskCluster(SpecCluster):
@@ -82,7 +95,7 @@ class DaskCluster(SpecCluster):
         self._tls = tls
         self._workers_made = 0
         self._phases = (number * _GOLDEN_RATIO % 1 for number in itertools.count())
-        security = Security.temporary() if tls else Security()
+        security = _Security.temporary() if tls else Security()
         # An eviction counts as a failure of the functions that the worker runs.
         scheduler = {"host": host, "port": 0, "protocol": "tls" if tls else "tcp", "security": security,
                      "dashboard_address": "127.0.0.1:0", "allowed_failures": 10, **(scheduler_options or {})}
