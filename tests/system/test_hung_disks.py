@@ -4,7 +4,7 @@ import pathlib
 import subprocess
 import time
 
-from harness import PROGRAM, ClusterTest, alive, kill_all, processes_of, until
+from harness import PROGRAM, ClusterTest, alive, kill_all, processes_of, program, until
 from loop_disk import LoopDisk
 from namespaces import command, run_in_namespaces
 
@@ -34,7 +34,7 @@ class DiskTest(ClusterTest):
         self.addCleanup(process.kill)
 
     def await_event(self, kind: str, seconds: float) -> None:
-        until(lambda: kind in self.cluster("events", check=True).stdout, seconds, f"there is the event {kind}")
+        until(lambda: kind in self.cluster("events", "--kind", kind, check=True).stdout, seconds, f"there is the event {kind}")
 
     def check_verdict(self, listing: str, words: str) -> None:
         doctor = self.cluster("doctor")
@@ -59,7 +59,7 @@ class FrozenDiskTest(DiskTest):
             frozen_at = time.monotonic()
             job = self.cluster.submit(f'cpus = 0.1\nattempts = 1\nshell = "echo ran >> {base}/runs"\n')
             until(lambda: [task["state"] for task in self.cluster.tasks(job)] == ["staging"], 10, "the task is staging")
-            self.cluster("stop", old, check=True)
+            self.cluster("kill", old, check=True)
             self.start_agent(f"{base}/well")
 
             until(lambda: self.cluster.job(job)["state"] == "succeeded", 60, "the task runs elsewhere")
@@ -97,11 +97,12 @@ class MasterDiskTest(DiskTest):
         saved = directory.rename(self.cluster.base + "/saved")
         disk = self.mount(str(directory))
         command("cp", "-a", f"{saved}/.", disk.path)
+        program("recover", str(directory), "--adopt-copy", check=True)
         self.stop_later(self.cluster.start(name))
         until(lambda: all(master["leader"] for master in self.cluster.json("masters")), 30, "all masters follow")
 
         with disk.frozen():
-            self.cluster("kv", "put", "key", "value", check=True)
+            program("kv", "put", "--dir", self.cluster.directory, "key", "value", check=True)
             self.await_event("master_disk_fault", 40)
             self.check_verdict("masters", "is stalled")
 
