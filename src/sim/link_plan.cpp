@@ -37,7 +37,7 @@ std::string LinkPlan::demand_progress(const Append& append) {
     cluster_.crash(*leader);
     if (!cluster_.step_until(world.now() + between(random, milliseconds(1), milliseconds(2000))))
       return "";
-    cluster_.start(*leader);
+    if (leader->is_down) cluster_.start(*leader);  // An earlier restart may have been due.
   }
   // The value needs at most 3 s for each of its ways: to the leader, to a candidate, and back.
   const Time limit = world.now() + std::chrono::seconds(30);

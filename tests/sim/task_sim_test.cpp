@@ -191,7 +191,7 @@ TEST_CASE("every task of a cluster ends once whatever fails, and many things fai
 
 TEST_CASE("clusters survive the faults that only later seeds have", "[sim][tasks]") {
   Coverage paths;
-  for (std::uint64_t seed = harder_seeds; seed < harder_seeds + 100; ++seed) {
+  for (std::uint64_t seed = harder_seeds; seed < harder_seeds + 200; ++seed) {
     INFO("seed " << seed << ": cluster sim --workload tasks --seeds " << seed);
     const LogRunResult result = run_tasks_of(seed);
     CHECK(result.violation == "");
