@@ -22,8 +22,8 @@ struct ScriptedMaster {
     };
     const auto connection = std::make_shared<calls::Connection>(
         threads.host(), ClientOptions{.timeout = timeout}, [&](runtime::Host& host) {
-          return std::make_unique<InterceptingBackend>(host, std::vector<Endpoint>(), std::nullopt,
-                                                       respond);
+          return std::make_unique<InterceptingBackend>(
+              host, std::vector<Endpoint>{{"127.0.0.1", 1}}, std::nullopt, respond);
         });
     connection->must_check_release() = true;
     return ClientAccess::make(connection);
