@@ -22,7 +22,8 @@ add_compile_options(
   "$<${is_cxx}:-Wall;-Wextra;-Wpedantic;-Wshadow;-Wconversion;-Wno-missing-field-initializers>"
   "$<${is_gcc}:-Wno-mismatched-new-delete;-Wno-restrict>"
   $<${is_clang}:-Wno-sign-conversion>  # As in gcc, whose -Wconversion does not include it.
-  $<${is_clang}:-Wno-deprecated-declarations>  # It warns of std::stable_sort in libstdc++ 12.
+  $<${is_clang}:-Wno-c2y-extensions>  # Catch2 uses __COUNTER__.
+  $<${is_clang}:-Wno-error=unused-private-field>
   # Nobody replaces our functions at run time, so position-independent code may inline them.
   $<${is_gcc}:-fno-semantic-interposition>)
 if(CLUSTER_UNITY)  # Sources that are compiled as one see each other's private names.
