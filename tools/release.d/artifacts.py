@@ -118,7 +118,7 @@ class Release:
         self.test_on_bare_systems(bare_install.check_tarball, *bare_install.RELEASES)
 
     def wheels(self) -> None:
-        tools = self.cache.python("auditwheel", "auditwheel==6.4.2", "patchelf==0.17.2.4",
+        tools = self.cache.python(f"auditwheel-{installation.PYTHON}", "auditwheel==6.4.2", "patchelf==0.17.2.4",
                                   interpreter=installation.PYTHON) / "bin"
         library = self.build / "bindings/c/libcluster.so.1"
         bindings = self.unpack_source("wheels") / "bindings"
