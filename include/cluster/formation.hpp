@@ -150,7 +150,7 @@ class Forming {
   // address and the directory are free. Can succeed once. Without a timeout it waits as long as the
   // others take to appear; after a timeout the error says what is missing, and it may be called
   // again.
-  Op<LogOptions> finish(const CallOptions& options = default_call);
+  Op<LogOptions> finish(const CallOptions& options = {});
 
  private:
   struct Impl;
@@ -215,7 +215,7 @@ class MemberKeeper {
   // one, and another member takes over if it led. Completes when it is no longer a member. Then
   // close the log; its directory is of no further use. Fails with `invalid_argument` if the
   // remaining members could not decide anything.
-  Op<void> leave(const CallOptions& options = default_call);
+  Op<void> leave(const CallOptions& options = {});
 
  private:
   struct Impl;

@@ -236,42 +236,40 @@ class Log {
   // Appends from any member; yields the position once a majority has the entry on disk. Concurrent
   // appends of one caller are not ordered: use a `Writer` for that. After `no_leader` or
   // `timed_out` with `Outcome::maybe` the entry may still appear.
-  Op<Position> append(Bytes data, const CallOptions& options = default_call);
+  Op<Position> append(Bytes data, const CallOptions& options = {});
 
   // Appends several entries together: with one message to the leader and one group on the disks, as
   // far as their limits allow. Yields the positions in the order of `entries`; they grow, and
   // entries of others may lie between them. The call is refused as a whole (`too_large`,
   // `overloaded`) or not at all; after a later error with `Outcome::maybe`, any of the entries may
   // appear.
-  Op<std::vector<Position>> append(std::vector<Bytes> entries,
-                                   const CallOptions& options = default_call);
-  Op<std::vector<Position>> append(std::span<const Bytes> entries,
-                                   const CallOptions& options = default_call);
+  Op<std::vector<Position>> append(std::vector<Bytes> entries, const CallOptions& options = {});
+  Op<std::vector<Position>> append(std::span<const Bytes> entries, const CallOptions& options = {});
 
   // Has every member apply `command` exactly once, and yields what `ReplicatedState::apply`
   // returned. It works from any member, and retries across changes of leader until its timeout.
   // After an error with `Outcome::maybe` the command is applied once or never. Concurrent proposals
   // are not ordered. See docs/concepts/state-machines.md for the limits.
-  Op<Bytes> propose(Bytes command, const CallOptions& options = default_call);
+  Op<Bytes> propose(Bytes command, const CallOptions& options = {});
   // Proposes under the caller's own key. A repetition with that key, from any process and also
   // after a crash, is not applied again and yields the first result, or `result_lost`. A key stays
   // for 10 minutes or 100,000 keys, whichever is longer, but for at most 4 million keys. Fails with
   // `already_exists` if the key had another command. A `DurableState` needs a `SessionStore`, or
   // each commit stores all keys.
-  Op<Bytes> propose_once(std::string key, Bytes command, const CallOptions& options = default_call);
+  Op<Bytes> propose_once(std::string key, Bytes command, const CallOptions& options = {});
   // Yields what `ReplicatedState::answer_query` returns after a `read_barrier`. Fails with
   // `too_large` beyond `entry_size_max` for the request, or 16 MiB for the answer.
-  Op<Bytes> query(Bytes request, const CallOptions& options = default_call);
+  Op<Bytes> query(Bytes request, const CallOptions& options = {});
 
   // Reads entries in [from, to), up to `bytes_max` but at least one entry if there is one. Other
   // members may have newer entries: call `catch_up` first if that matters. Fails with `truncated`
   // if `from` is before `range().first`, or `invalid_argument` if `to` is after `range().end`.
   Op<std::vector<Entry>> read(Position from, Position to, std::size_t bytes_max = 1 << 20,
-                              const CallOptions& options = default_call) const;
+                              const CallOptions& options = {}) const;
 
   // Waits until this replica has everything that was chosen when the call was made. The leader
   // confirms this with a quorum.
-  Op<LogRange> catch_up(const CallOptions& options = default_call);
+  Op<LogRange> catch_up(const CallOptions& options = {});
 
   // Calls `observer` with batches of entries from `from` on, in order, each entry exactly once. The
   // next batch is read after the observer has returned. Each call adds one observer; all end with
@@ -291,22 +289,22 @@ class Log {
   // Removes all entries before `to` from every member, by means of a log entry. Yields the first
   // position that is kept, which is not after `to`. Fails with `unsupported` if the log has a state
   // machine.
-  Op<Position> truncate(Position to, const CallOptions& options = default_call);
+  Op<Position> truncate(Position to, const CallOptions& options = {});
 
   // Takes a snapshot now, regardless of the policy; requires a state machine. Yields the position
   // that the snapshot reaches. It has what is applied by then; to include an entry that was just
   // appended, wait for `read_barrier` first.
-  Op<Position> take_snapshot(const CallOptions& options = default_call);
+  Op<Position> take_snapshot(const CallOptions& options = {});
   // Waits until the state machine has applied everything that was chosen, anywhere, when the call
   // was made. Reads of it are linearizable afterwards.
-  Op<Position> read_barrier(const CallOptions& options = default_call);
+  Op<Position> read_barrier(const CallOptions& options = {});
   // Writes everything that was chosen when the call was made to a file, for `LogHost::restore_log`.
   // Yields the position that the backup reaches. The file must not exist, and appears only when it
   // is complete. By default, only the wait for the leader has a timeout.
-  Op<Position> backup(std::string path, const CallOptions& options = default_call);
+  Op<Position> backup(std::string path, const CallOptions& options = {});
   // Like `backup`, but needs no quorum: it has what this replica holds, including the latest
   // entries, whose outcome it does not know. It fails if the replica lacks its data.
-  Op<Position> backup_local(std::string path, const CallOptions& options = default_call);
+  Op<Position> backup_local(std::string path, const CallOptions& options = {});
 
   void set_priority(std::uint32_t);  // Replaces `LogOptions::priority` until the log is closed.
   Members members() const;
@@ -314,23 +312,22 @@ class Log {
   // `invalid_argument` if the resulting members could not decide anything (they would lose the
   // quorum, or a newcomer has not caught up); the context says why. Only one change can be in
   // progress: others fail with `overloaded`.
-  Op<Members> change_members(std::vector<MemberEdit> edits,
-                             const CallOptions& options = default_call);
+  Op<Members> change_members(std::vector<MemberEdit> edits, const CallOptions& options = {});
   // Adds a learner or witness and yields the token to start it with. With `AddMember::host` it
   // retries across changes of leader, and a repetition yields the same token until the newcomer has
   // joined, then `already_exists`.
-  Op<JoinToken> add_member(AddMember newcomer, const CallOptions& options = default_call);
+  Op<JoinToken> add_member(AddMember newcomer, const CallOptions& options = {});
   // Completes a move: waits until the learner `to` has caught up, makes it a voter, and removes
   // `from`. It continues across changes of leader until its timeout, and can be repeated.
-  Op<Members> replace_member(NodeId from, NodeId to, const CallOptions& options = default_call);
+  Op<Members> replace_member(NodeId from, NodeId to, const CallOptions& options = {});
   // Makes `to` the leader; it must be a voter that is up. Appends wait during the transfer.
-  Op<Leadership> transfer_leadership(NodeId to, const CallOptions& options = default_call);
+  Op<Leadership> transfer_leadership(NodeId to, const CallOptions& options = {});
 
   // Makes this member the leader if it is not, and takes over as the only writer. Completes after
   // every earlier write is decided and known here, so the new writer starts from a complete
   // history. If the call is cancelled after it began (`Outcome::maybe`), it may still end the
   // current term.
-  Op<Writer> start_writer(const CallOptions& options = default_call);
+  Op<Writer> start_writer(const CallOptions& options = {});
 
   // Returns the writer of the term that this member leads now, without an election; fails with
   // `fenced` if it does not lead.
@@ -353,7 +350,7 @@ class Log::Entries {
 
   // Waits for the next entries, by default without a timeout. Only one call may be open. Fails with
   // `truncated` if they are no longer kept, and with `unsupported` if the log has a state machine.
-  Op<std::vector<Entry>> next(const CallOptions& options = default_call);
+  Op<std::vector<Entry>> next(const CallOptions& options = {});
 
  private:
   friend class Log;
@@ -373,13 +370,11 @@ class Log::Writer {
   // Appends an entry and yields its position once a majority has it on disk. Appends may overlap
   // and are chosen in the order of the calls. Fails with `fenced` when another term has begun.
   // After any error start a new writer; its history shows whether the entry was chosen.
-  Op<Position> append(Bytes data, const CallOptions& options = default_call);
+  Op<Position> append(Bytes data, const CallOptions& options = {});
 
   // Appends several entries like `Log::append`, also in the order of the calls.
-  Op<std::vector<Position>> append(std::vector<Bytes> entries,
-                                   const CallOptions& options = default_call);
-  Op<std::vector<Position>> append(std::span<const Bytes> entries,
-                                   const CallOptions& options = default_call);
+  Op<std::vector<Position>> append(std::vector<Bytes> entries, const CallOptions& options = {});
+  Op<std::vector<Position>> append(std::span<const Bytes> entries, const CallOptions& options = {});
 
  private:
   friend class Log;

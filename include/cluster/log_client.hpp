@@ -41,22 +41,22 @@ class LogClient {
 
   // Appends like `Log::append`. Fails with `Outcome::maybe` if the session was lost or the timeout
   // passed after the entry was sent.
-  Op<Position> append(Bytes data, const CallOptions& options = default_call);
+  Op<Position> append(Bytes data, const CallOptions& options = {});
 
   // Proposes like `Log::propose`, and also retries when the connected member is lost.
-  Op<Bytes> propose(Bytes command, const CallOptions& options = default_call);
-  Op<Bytes> propose_once(std::string key, Bytes command, const CallOptions& options = default_call);
+  Op<Bytes> propose(Bytes command, const CallOptions& options = {});
+  Op<Bytes> propose_once(std::string key, Bytes command, const CallOptions& options = {});
   // Asks the state of the connected member like `Log::query`, and another member if that one is
   // lost, silent or not ready. An error of `answer_query` is final.
-  Op<Bytes> query(Bytes request, const CallOptions& options = default_call);
+  Op<Bytes> query(Bytes request, const CallOptions& options = {});
 
   // Reads like `Log::read` from the connected member, at most 16 MiB at once. Other members may
   // have newer entries: call `catch_up` first if that matters.
   Op<std::vector<Entry>> read(Position from, Position to, std::size_t bytes_max = 1 << 20,
-                              const CallOptions& options = default_call);
+                              const CallOptions& options = {});
 
   // Like `Log::catch_up`: yields the range that a linearizable read must cover.
-  Op<LogRange> catch_up(const CallOptions& options = default_call);
+  Op<LogRange> catch_up(const CallOptions& options = {});
 
   Metrics metrics() const;
 

@@ -45,10 +45,6 @@ struct CallOptions {
   std::stop_token cancel{};  // May be triggered from any thread.
 };
 
-// The default argument of all calls. It is an object because gcc 12 destroys some temporaries twice
-// in a `co_await` expression.
-inline const CallOptions default_call{};
-
 // A move-only function without arguments or result, which executors run. Small functions need no
 // allocation.
 class Callback {
@@ -317,9 +313,7 @@ class Promise {
 //
 // The coroutine runs immediately up to its first `co_await` and resumes where the runtime delivers.
 // Everything that it refers to must live until its `Op` has completed, so take data by value. An
-// exception that leaves the coroutine completes its `Op` with `Errc::failed`. (gcc 12 destroys some
-// temporaries twice: do not put a temporary with a destructor, `{}` or a lambda inside a `co_await`
-// expression; name it on the line before.)
+// exception that leaves the coroutine completes its `Op` with `Errc::failed`.
 namespace cluster::cluster_detail {
 
 template <class T>

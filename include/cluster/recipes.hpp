@@ -145,7 +145,7 @@ class Fence {
   // Executes all operations or none. Yields whether all of `when` held. Fails with `fenced` if a
   // newer owner has claimed the fence; stop then. The registry must outlive the operation.
   Op<bool> write(std::vector<KeyOperation> operations, std::vector<Compare> when = {},
-                 const CallOptions& options = default_call);
+                 const CallOptions& options = {});
 
  private:
   Fence(Registry& registry, std::string name, Bytes token, std::string space)
@@ -238,8 +238,8 @@ class ConfigMap : public KeyMap {
 
   // `get` of this object returns the new value once the change has arrived here, possibly after the
   // call has completed.
-  Op<Revision> set(const std::string& key, Bytes value, const CallOptions& options = default_call);
-  Op<DeleteResult> erase(const std::string& key, const CallOptions& options = default_call);
+  Op<Revision> set(const std::string& key, Bytes value, const CallOptions& options = {});
+  Op<DeleteResult> erase(const std::string& key, const CallOptions& options = {});
 
  private:
   ConfigMap(Registry&, std::shared_ptr<KeyMirror>, std::string prefix, std::string space);

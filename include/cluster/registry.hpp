@@ -133,13 +133,11 @@ class Registry {
 
   // Grants a lease with a random id. With `is_kept` this registry renews it, together with all its
   // other leases in one command, until the lease is revoked or the registry is destroyed.
-  Op<LeaseInfo> grant_lease(Duration ttl, bool is_kept = true,
-                            const CallOptions& options = default_call);
+  Op<LeaseInfo> grant_lease(Duration ttl, bool is_kept = true, const CallOptions& options = {});
   // Renews `leases` and yields those that have already ended.
-  Op<std::vector<LeaseId>> keep_alive(std::vector<LeaseId> leases,
-                                      const CallOptions& options = default_call);
+  Op<std::vector<LeaseId>> keep_alive(std::vector<LeaseId> leases, const CallOptions& options = {});
   // Ends the lease and deletes its keys.
-  Op<Revision> revoke_lease(LeaseId lease, const CallOptions& options = default_call);
+  Op<Revision> revoke_lease(LeaseId lease, const CallOptions& options = {});
   // Returns the lease as this member knows it.
   std::optional<LeaseInfo> lease(LeaseId lease) const;
   // Completes when a lease that this registry keeps has ended or could have ended: its time to live
@@ -149,17 +147,16 @@ class Registry {
   Op<LeaseLoss> lease_loss(LeaseId lease);
 
   // Opens a session with its own lease, which this registry keeps.
-  Op<Session> open_session(Duration ttl, const CallOptions& options = default_call);
+  Op<Session> open_session(Duration ttl, const CallOptions& options = {});
 
-  Op<Revision> compact(Revision upto, const CallOptions& options = default_call);
-  Op<Revision> set_history_policy(HistoryPolicy policy, const CallOptions& options = default_call);
-  Op<Revision> set_namespace(std::string name, KeyQuota quota,
-                             const CallOptions& options = default_call);
-  Op<Revision> remove_namespace(std::string name, const CallOptions& options = default_call);
+  Op<Revision> compact(Revision upto, const CallOptions& options = {});
+  Op<Revision> set_history_policy(HistoryPolicy policy, const CallOptions& options = {});
+  Op<Revision> set_namespace(std::string name, KeyQuota quota, const CallOptions& options = {});
+  Op<Revision> remove_namespace(std::string name, const CallOptions& options = {});
   std::vector<NamespaceInfo> namespaces() const;  // As this member knows them.
   // Lists all of them with a linearizable read; leases are sorted by id.
-  Op<std::vector<NamespaceInfo>> list_namespaces(const CallOptions& options = default_call);
-  Op<std::vector<LeaseInfo>> list_leases(const CallOptions& options = default_call);
+  Op<std::vector<NamespaceInfo>> list_namespaces(const CallOptions& options = {});
+  Op<std::vector<LeaseInfo>> list_leases(const CallOptions& options = {});
 
  private:
   friend struct RegistryAccess;
@@ -183,7 +180,7 @@ class Registry::Session {
   Op<TransactionResult> transact(Transaction transaction,
                                  const KeyCallOptions& options = default_key_call);
   // Ends the lease and deletes its keys immediately.
-  Op<Revision> close(const CallOptions& options = default_call);
+  Op<Revision> close(const CallOptions& options = {});
 
  private:
   friend class Registry;

@@ -197,7 +197,7 @@ class WorkKind {
   // changed. If only the number of pieces shrinks, the list is empty.
   void watch(std::function<void(const std::vector<PieceOwner>&)> observer);
   // Declares a new amount of work; pieces beyond a smaller count are stopped.
-  Op<Revision> declare(WorkSpec spec, const CallOptions& options = default_call);
+  Op<Revision> declare(WorkSpec spec, const CallOptions& options = {});
 
  private:
   friend class Work;
@@ -243,7 +243,7 @@ class Work {
   // when none is left here. `timed_out` means that others had no room, or that a piece here did not
   // stop in time (30 seconds by default). The remaining pieces are then told to stop, and go to
   // others when they have.
-  Op<void> leave(const CallOptions& options = default_call);
+  Op<void> leave(const CallOptions& options = {});
 
   std::vector<WorkMember> members() const;  // As this copy knows them, the oldest first.
 

@@ -124,9 +124,7 @@ Call::Call(std::shared_ptr<Connection> connection, const CallOptions& options, s
   }
 }
 
-Call Call::detached() const {
-  return {state_->connection, default_call, state_->token, state_->project};
-}
+Call Call::detached() const { return {state_->connection, {}, state_->token, state_->project}; }
 
 Call Call::until(std::stop_token stop) const {
   Call child = *this;

@@ -19,7 +19,7 @@ struct PaintOptions {
 class Client::WallApi {
  public:
   // Paints a wall, unlike `job_api().stop`.
-  Op<void> %s(std::string from, PaintOptions options = defaults_of<PaintOptions>()) const;
+  Op<void> %s(std::string from, PaintOptions options = {}) const;
 
  private:
   Client client_;

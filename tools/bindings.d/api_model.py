@@ -235,9 +235,9 @@ class Api:
         method = Method(names.pop((group, found[3])), group, found[3], declaration.comment, [], [],
                         None if found[2] == "void" else self._type(found[2], place), found[1] == "Stream")
         for text in filter(None, re.split(r"(?<!<std::string), ", found[4].strip())):
-            parameter = re.fullmatch(r"(\w+Options) \w+ = defaults_of<\1>\(\)|([^=]+) (\w+)", text)
+            parameter = re.fullmatch(r"(\w+Options) \w+ = \{\}|([^=]+) (\w+)", text)
             if not parameter:
-                raise Unsupported(f"{place}: write `TYPE name` or `...Options name = defaults_of<...>()`, not `{text}`")
+                raise Unsupported(f"{place}: write `TYPE name` or `...Options name = {{}}`, not `{text}`")
             if parameter[1]:
                 method.options.append(self._type(parameter[1], place))
             else:

@@ -35,7 +35,7 @@ struct JavaWriter {
 // Calls `use` with the log once it is open. Everything together takes at most the given time.
 template <class Use>
 auto use_log(JNIEnv* env, Replica& replica, jlong timeout, jobject unit, Use use)
-    -> decltype(use(replica.log(), default_call)) {
+    -> decltype(use(replica.log(), CallOptions())) {
   const auto begin = std::chrono::steady_clock::now();
   const auto limit = to_milliseconds(env, timeout, unit);
   if (env->ExceptionCheck()) return Error{Errc::invalid_argument, "there is no time limit"};

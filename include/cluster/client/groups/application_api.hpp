@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "cluster/client/applications.hpp"
-#include "cluster/client/defaults.hpp"
 #include "cluster/client/groups.hpp"
 #include "cluster/client/stream.hpp"
 
@@ -19,9 +18,8 @@ class Client::ApplicationApi {
   // dependencies, while the stream is read. It changes only what differs, so an interrupted call
   // can be repeated. If a job fails, the others continue, and the stream finally fails with
   // `failed`.
-  Stream<ApplicationEvent> deploy(
-      ApplicationSpec application,
-      ApplicationOptions options = defaults_of<ApplicationOptions>()) const;
+  Stream<ApplicationEvent> deploy(ApplicationSpec application,
+                                  ApplicationOptions options = {}) const;
 
  private:
   Client client_;

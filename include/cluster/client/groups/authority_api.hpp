@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/client/defaults.hpp"
 #include "cluster/client/groups.hpp"
 #include "cluster/client/identities.hpp"
 #include "cluster/client/options.hpp"
@@ -20,13 +19,11 @@ class Client::AuthorityApi {
 
   // Creates a token with which machines join or a user logs in. One for agents needs the right
   // "agents", and all others "permissions".
-  Op<NewJoinToken> create_join_token(
-      JoinTokenOptions settings = defaults_of<JoinTokenOptions>()) const;
+  Op<NewJoinToken> create_join_token(JoinTokenOptions settings = {}) const;
   // Lists the join tokens, without their secret parts.
   Op<std::vector<JoinTokenInfo>> list_join_tokens() const;
   // Invalidates a join token. Those who have joined with it stay.
-  Op<void> remove_join_token(std::string id,
-                             ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<void> remove_join_token(std::string id, ChangeOptions options = {}) const;
   // Lists the machines and users that have certificates from the CA.
   Op<std::vector<IdentityInfo>> list_identities() const;
   // Revokes the identity with this id, all those of a user, or an agent by its id or host name.
@@ -36,18 +33,16 @@ class Client::AuthorityApi {
   // Describes the CA, and the progress of its rotation.
   Op<AuthorityInfo> get() const;
   // Changes the lifetime of certificates, or how long expired ones can be renewed.
-  Op<AuthorityInfo> configure(AuthoritySettings settings,
-                              ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<AuthorityInfo> configure(AuthoritySettings settings, ChangeOptions options = {}) const;
   // Begins to replace the CA, unless that is under way. `force` locks out agents whose certificates
   // the cluster does not manage.
-  Op<AuthorityInfo> rotate(RotateAuthorityOptions rotation = defaults_of<RotateAuthorityOptions>(),
-                           ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<AuthorityInfo> rotate(RotateAuthorityOptions rotation = {}, ChangeOptions options = {}) const;
   // Waits until no rotation of the CA is under way.
   Op<AuthorityInfo> wait_until_rotated() const;
   // Makes an existing CA the cluster's own. `certificates` has all trusted CAs, and `key` the
   // private key of one of them, both as PEM text. Fails with `already_exists` if it has another.
   Op<AuthorityInfo> import_existing(std::string certificates, std::string key,
-                                    ChangeOptions options = defaults_of<ChangeOptions>()) const;
+                                    ChangeOptions options = {}) const;
 
  private:
   Client client_;

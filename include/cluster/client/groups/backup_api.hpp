@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "cluster/client/backup_schedule.hpp"
-#include "cluster/client/defaults.hpp"
 #include "cluster/client/groups.hpp"
 #include "cluster/client/masters.hpp"
 #include "cluster/client/options.hpp"
@@ -23,15 +22,14 @@ class Client::BackupApi {
   Op<MasterBackup> create(std::string path) const;
   // Lets the leading master write such backups regularly, and one at once. `place` is an existing
   // directory on every master, or "s3://BUCKET/PATH/". It replaces an earlier schedule.
-  Op<BackupSchedule> set_schedule(
-      std::string place, BackupScheduleOptions settings = defaults_of<BackupScheduleOptions>(),
-      ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<BackupSchedule> set_schedule(std::string place, BackupScheduleOptions settings = {},
+                                  ChangeOptions options = {}) const;
   // Yields that schedule with its latest result, or fails with `not_found`.
   Op<BackupSchedule> get_schedule() const;
   // Waits for the next scheduled backup after this state of the schedule. Fails if that does.
   Op<BackupSchedule> wait(BackupSchedule backup) const;
   // Ends the scheduled backups. Their files stay.
-  Op<void> remove_schedule(ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<void> remove_schedule(ChangeOptions options = {}) const;
 
  private:
   Client client_;

@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/client/defaults.hpp"
 #include "cluster/client/exec.hpp"
 #include "cluster/client/groups.hpp"
 #include "cluster/client/stream.hpp"
@@ -23,22 +22,20 @@ class Client::ExecApi {
   // Runs a command in a running task, and waits for its end. A nonzero exit code is no error, but a
   // command that cannot start is. Cancelling the call ends the command.
   Op<ExecResult> run(std::string task, std::vector<std::string> command,
-                     ExecOptions options = defaults_of<ExecOptions>()) const;
+                     ExecOptions options = {}) const;
   // Starts an interactive command in a running task. The session lasts until its last event is
   // read, `close` is called, or the connection to the agent ends.
   Op<ExecSession> start(std::string task, std::vector<std::string> command,
-                        StartExecOptions options = defaults_of<StartExecOptions>()) const;
+                        StartExecOptions options = {}) const;
   // Connects to the command of a task that has the setting `standard_input`, and thereby starts it.
   // Waits for the task's launch. The session outlasts a lost connection for a minute. Its events
   // have only the output of a terminal; `task_api().logs` has all other output. With an open input
   // the command runs already, `task_api().logs` has all its output, and `close` only detaches.
-  Op<ExecSession> attach(std::string task,
-                         AttachOptions options = defaults_of<AttachOptions>()) const;
+  Op<ExecSession> attach(std::string task, AttachOptions options = {}) const;
   // Starts a session whose output is a tar archive of a path in a running task, or that extracts
   // one there. It acts as the root of the task's image. Its exit code is 2 if the path is missing.
-  Op<ExecSession> start_archive(
-      std::string task, std::string path,
-      TaskArchiveOptions options = defaults_of<TaskArchiveOptions>()) const;
+  Op<ExecSession> start_archive(std::string task, std::string path,
+                                TaskArchiveOptions options = {}) const;
   // Reads the session's output, and finally its exit status. Unread output blocks the command.
   Stream<ExecEvent> output(ExecSession session) const;
   // Appends to the command's input, in the order of the calls. Waits while the command does not

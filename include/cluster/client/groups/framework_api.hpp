@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "cluster/client/agents.hpp"
-#include "cluster/client/defaults.hpp"
 #include "cluster/client/groups.hpp"
 #include "cluster/client/options.hpp"
 #include "cluster/op.hpp"
@@ -21,8 +20,7 @@ class Client::FrameworkApi {
   // Lists the frameworks with the resources that they use.
   Op<std::vector<FrameworkInfo>> list() const;
   // Kills the framework's tasks and rejects its scheduler from now on.
-  Op<void> remove(std::string framework,
-                  ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<void> remove(std::string framework, ChangeOptions options = {}) const;
   // Waits until the framework has no open tasks, or is no longer listed.
   Op<void> wait_for_tasks(std::string framework) const;
 

@@ -4,7 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "cluster/client/defaults.hpp"
 #include "cluster/client/groups.hpp"
 #include "cluster/client/images.hpp"
 #include "cluster/op.hpp"
@@ -18,8 +17,7 @@ class Client::ImageApi {
 
   // Builds an image on this machine with buildah, and stores it on three agents, from which the
   // others get it. While buildah keeps its cache, an unchanged context yields the same image.
-  Op<BuiltImage> build(ImageBuild build,
-                       ImageBuildOptions options = defaults_of<ImageBuildOptions>()) const;
+  Op<BuiltImage> build(ImageBuild build, ImageBuildOptions options = {}) const;
   // Stores the image with this manifest digest from an OCI layout on this machine. The agents keep
   // it for this client's project until `release`, even if no job uses it.
   Op<BuiltImage> store(std::string name, std::string layout, std::string digest) const;

@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/client/defaults.hpp"
 #include "cluster/client/groups.hpp"
 #include "cluster/client/routes.hpp"
 #include "cluster/op.hpp"
@@ -17,8 +16,7 @@ class Client::NetworkApi {
   explicit NetworkApi(Client client) : client_(std::move(client)) {}
 
   // Lists the hosts, paths and TCP ports at which ingresses publish services.
-  Op<std::vector<IngressRouteInfo>> list_routes(
-      IngressRoutesOptions options = defaults_of<IngressRoutesOptions>()) const;
+  Op<std::vector<IngressRouteInfo>> list_routes(IngressRoutesOptions options = {}) const;
 
  private:
   Client client_;

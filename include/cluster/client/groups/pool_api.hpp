@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/client/defaults.hpp"
 #include "cluster/client/groups.hpp"
 #include "cluster/client/options.hpp"
 #include "cluster/client/pools.hpp"
@@ -19,21 +18,20 @@ class Client::PoolApi {
   explicit PoolApi(Client client) : client_(std::move(client)) {}
 
   // Creates or replaces a node pool. Machines that exist keep their type and settings.
-  Op<PoolInfo> set(PoolSpec pool, ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<PoolInfo> set(PoolSpec pool, ChangeOptions options = {}) const;
   // Lists the node pools by name, with their machines.
   Op<std::vector<PoolInfo>> list() const;
   // Yields an entry of `list`, or fails with `not_found`.
   Op<PoolInfo> get(std::string name) const;
   // Stops the pool from adding and removing machines.
-  Op<PoolInfo> pause(std::string name, ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<PoolInfo> pause(std::string name, ChangeOptions options = {}) const;
   // Continues a pool that an operator or a restore of the masters has paused.
-  Op<PoolInfo> resume(std::string name, ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<PoolInfo> resume(std::string name, ChangeOptions options = {}) const;
   // Begins to drain and delete all machines; the pool ends with the last one. `force` forgets the
   // pool at once, and leaves its machines running.
-  Op<void> remove(std::string name, ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<void> remove(std::string name, ChangeOptions options = {}) const;
   // Begins to drain and delete a machine. `force` deletes it at once, with its tasks and volumes.
-  Op<void> remove_machine(std::string name, std::string machine,
-                          ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<void> remove_machine(std::string name, std::string machine, ChangeOptions options = {}) const;
   // Waits until the pool `is_settled` or does not exist. Fails with `failed` if it then has
   // problems, or if it is paused before.
   Op<void> wait(std::string name) const;

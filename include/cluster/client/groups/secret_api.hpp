@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "cluster/client/access.hpp"
-#include "cluster/client/defaults.hpp"
 #include "cluster/client/groups.hpp"
 #include "cluster/client/options.hpp"
 #include "cluster/op.hpp"
@@ -24,10 +23,9 @@ class Client::SecretApi {
   // Yields an entry of `list`, or fails with `not_found`.
   Op<SecretInfo> get(std::string name) const;
   // Stores a secret or replaces its value. Fails if `connect` has named remote masters without TLS.
-  Op<SecretInfo> set(std::string name, Bytes value,
-                     ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<SecretInfo> set(std::string name, Bytes value, ChangeOptions options = {}) const;
   // Removes a secret. Running tasks keep its value, but cannot start again.
-  Op<void> remove(std::string name, ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<void> remove(std::string name, ChangeOptions options = {}) const;
   // Yields the ids of the active jobs that use the secret, as far as the caller may see them.
   Op<std::vector<std::string>> jobs_using(std::string name) const;
   // Encrypts all secrets again with the masters' newest key, and yields them.

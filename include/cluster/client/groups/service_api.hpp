@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/client/defaults.hpp"
 #include "cluster/client/groups.hpp"
 #include "cluster/client/options.hpp"
 #include "cluster/client/plans.hpp"
@@ -25,7 +24,7 @@ class Client::ServiceApi {
 
   // Sends the spec's uploads, and creates the service `spec.name` or deploys a new version. The
   // same spec again changes nothing. `force` stops instances even for a version that cannot fit.
-  Op<Deployment> deploy(JobSpec spec, ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<Deployment> deploy(JobSpec spec, ChangeOptions options = {}) const;
   // Completes when the goal is reached, or the deployment waits for `promote` or is paused. Fails
   // with `failed` and the reasons otherwise. It keeps waiting while no master leads.
   Op<DeploymentProgress> wait(Deployment deployment) const;
@@ -39,38 +38,28 @@ class Client::ServiceApi {
   // instances, so that it can be changed and deployed.
   Op<JobSpec> spec(std::string name) const;
   // Lists the fields that differ between two versions of a service.
-  Op<VersionDiff> diff_versions(
-      std::string name, VersionDiffOptions versions = defaults_of<VersionDiffOptions>()) const;
+  Op<VersionDiff> diff_versions(std::string name, VersionDiffOptions versions = {}) const;
   // Sets the number of instances. `force` lets an ordered service lose its majority at once.
-  Op<Deployment> scale(std::string name, std::uint32_t instances,
-                       ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<Deployment> scale(std::string name, std::uint32_t instances, ChangeOptions options = {}) const;
   // Returns to an earlier version. `force` is as for `deploy`.
-  Op<Deployment> rollback(std::string name, RollbackOptions to = defaults_of<RollbackOptions>(),
-                          ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<Deployment> rollback(std::string name, RollbackOptions to = {},
+                          ChangeOptions options = {}) const;
   // Replaces all instances by new ones with the same spec. `force` is as for `deploy`.
-  Op<Deployment> restart(std::string name,
-                         ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<Deployment> restart(std::string name, ChangeOptions options = {}) const;
   // Continues a deployment that waits for a manual promotion.
-  Op<Deployment> promote(std::string name,
-                         ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<Deployment> promote(std::string name, ChangeOptions options = {}) const;
   // Holds the deployment of a service at its present instances.
-  Op<Deployment> pause_deployment(std::string name,
-                                  ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<Deployment> pause_deployment(std::string name, ChangeOptions options = {}) const;
   // Continues a paused deployment.
-  Op<Deployment> resume_deployment(std::string name,
-                                   ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<Deployment> resume_deployment(std::string name, ChangeOptions options = {}) const;
   // Returns to the version before the current deployment.
-  Op<Deployment> cancel_deployment(std::string name,
-                                   ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<Deployment> cancel_deployment(std::string name, ChangeOptions options = {}) const;
   // Stops all instances, and then removes the service. Its volumes stay.
-  Op<Deployment> remove(std::string name,
-                        ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<Deployment> remove(std::string name, ChangeOptions options = {}) const;
   // Lists the addresses of running instances.
-  Op<std::vector<InstanceInfo>> list_instances(
-      InstancesOptions options = defaults_of<InstancesOptions>()) const;
+  Op<std::vector<InstanceInfo>> list_instances(InstancesOptions options = {}) const;
   // Yields that list now and after each change, without end.
-  Stream<std::vector<InstanceInfo>> watch_instances(
-      InstancesOptions options = defaults_of<InstancesOptions>()) const;
+  Stream<std::vector<InstanceInfo>> watch_instances(InstancesOptions options = {}) const;
   // Yields the scaling rules of a service with their latest values and decisions.
   Op<ScalingInfo> scaling(std::string name) const;
 

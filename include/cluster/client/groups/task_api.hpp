@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/client/defaults.hpp"
 #include "cluster/client/exec.hpp"
 #include "cluster/client/files.hpp"
 #include "cluster/client/groups.hpp"
@@ -28,13 +27,13 @@ class Client::TaskApi {
 
   // Lists the tasks that wait, run or have ended. Fails with `truncated` if more are waiting than
   // the masters list: 10,000 in all, or about 2,000 of one array.
-  Op<std::vector<TaskInfo>> list(TaskListOptions options = defaults_of<TaskListOptions>()) const;
+  Op<std::vector<TaskInfo>> list(TaskListOptions options = {}) const;
   // Describes one task, with its specification and the times of its launch.
   Op<TaskDescription> get(std::string task) const;
   // Asks the task with this id to end, and kills it after its grace period. A service replaces it.
   // A task of an array is cancelled, and the others continue. In other batches, it is a failed
   // attempt.
-  Op<TaskInfo> kill(std::string id, ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  Op<TaskInfo> kill(std::string id, ChangeOptions options = {}) const;
   // Sends the signal with this number to the command of a running task.
   Op<void> signal(std::string task, std::uint32_t signal) const;
   // Suspends all processes of a running task. It keeps its resources, and its checks continue.
@@ -51,25 +50,24 @@ class Client::TaskApi {
   // With `follow` it waits for the first run, and continues after failovers, retries and
   // deployments. If output was rotated away, or that of a last attempt cannot be read, it delivers
   // the rest and then fails.
-  Stream<LogEvent> logs(std::string name, LogsOptions options = defaults_of<LogsOptions>()) const;
+  Stream<LogEvent> logs(std::string name, LogsOptions options = {}) const;
   // Searches the output of running and ended tasks on their agents, and merges the lines by time.
   // If output is missing, or an agent does not respond within 3 seconds, it delivers the rest and
   // then fails.
-  Stream<LogBatch> search_logs(LogSearchOptions options = defaults_of<LogSearchOptions>()) const;
+  Stream<LogBatch> search_logs(LogSearchOptions options = {}) const;
   // Lists a directory of the task's sandbox, sorted by name. An empty path is the sandbox itself.
   Op<std::vector<FileInfo>> files(std::string task, std::string path) const;
   // Reads a file of the task's sandbox in parts.
-  Stream<Bytes> read_file(std::string task, std::string path,
-                          ReadFileOptions options = defaults_of<ReadFileOptions>()) const;
+  Stream<Bytes> read_file(std::string task, std::string path, ReadFileOptions options = {}) const;
   // Copies a file or directory of this machine into a running task. If `destination` is a
   // directory, the copy is created in it. If files are left out, the call copies the others and
   // fails.
   Op<void> copy_to(std::string task, std::string source, std::string destination,
-                   CopyFilesOptions options = defaults_of<CopyFilesOptions>()) const;
+                   CopyFilesOptions options = {}) const;
   // Copies a file or directory of a task to this machine, by the rules of `copy_to`. Of an ended
   // task, only the sandbox is left.
   Op<void> copy_from(std::string task, std::string source, std::string destination,
-                     CopyFilesOptions options = defaults_of<CopyFilesOptions>()) const;
+                     CopyFilesOptions options = {}) const;
 
  private:
   Client client_;
