@@ -1,6 +1,7 @@
 // The host of a node's own parts. It is the runtime's host, except that continuations always run on
 // the node thread, even if the user's run elsewhere. So user code can't delay them, and no needless
-// switches between threads occur.
+// switches between threads occur. Groups are never written on the node thread, which must be able
+// to report a disk that hangs.
 #pragma once
 
 #include <atomic>
@@ -33,7 +34,6 @@ class InnerHost final : public Host {
   bool lends_background() const override { return outer_.lends_background(); }
   void do_aside(const std::function<void()>& part) override { outer_.do_aside(part); }
   void finish_background() override { outer_.finish_background(); }
-  void post_group(Callback group) override { outer_.post_group(std::move(group)); }
   void finish_groups() override { outer_.finish_groups(); }
   void probe_disk(const std::string& directory,
                   const std::shared_ptr<std::atomic<int>>& result) override {

@@ -7,6 +7,7 @@
 #include <thread>
 #include <vector>
 
+#include "runtime/inner_host.hpp"
 #include "tests/unit/net/support.hpp"
 
 using namespace net_test;
@@ -89,4 +90,20 @@ TEST_CASE("groups run in order, wherever the host runs them, and all before it e
   CHECK_FALSE(on_node.front());
   CHECK_FALSE(on_node[101]);
   CHECK(std::count(on_node.begin(), on_node.end(), true) > 0);
+}
+
+TEST_CASE("a node writes no group on its thread, however fast its disk is", "[net][group]") {
+  World world;
+  cluster::runtime::InnerHost inner(world.host);
+
+  for (std::uint64_t i = 0; i < 10 * GroupPlace::needed_min; ++i) {
+    std::promise<bool> is_on_node;
+    auto result = is_on_node.get_future();
+    world.on_node([&] {
+      inner.post_group([&world, told = std::move(is_on_node)]() mutable {
+        told.set_value(world.host.on_node_thread());
+      });
+    });
+    REQUIRE_FALSE(result.get());
+  }
 }
