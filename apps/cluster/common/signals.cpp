@@ -1,6 +1,5 @@
 #include "signals.hpp"
 
-#include <fmt/format.h>
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/signalfd.h>
@@ -13,10 +12,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <stop_token>
-#include <string>
 #include <utility>
-
-#include "text.hpp"
 
 namespace cluster::app {
 
@@ -107,15 +103,6 @@ bool is_stop_pending() {
   sigset_t pending;
   sigpending(&pending);
   return sigismember(&pending, SIGINT) == 1 || sigismember(&pending, SIGTERM) == 1;
-}
-
-void StderrSink::write(const LogLine& line) {
-  auto now =
-      std::chrono::time_point_cast<std::chrono::milliseconds>(std::chrono::system_clock::now());
-  std::string text =
-      fmt::format("{} {} {} {}\n", utc_text(now), to_string(line.level), line.part, to_text(line));
-  // Each line is one write, so that lines of several threads do not mix.
-  [[maybe_unused]] auto written = ::write(STDERR_FILENO, text.data(), text.size());
 }
 
 }  // namespace cluster::app

@@ -6,7 +6,6 @@
 #include <string_view>
 #include <thread>
 
-#include "cluster/logger.hpp"
 #include "cluster/types.hpp"
 
 namespace cluster::app {
@@ -45,12 +44,5 @@ class InterruptionNotice {
 
 // True if SIGINT or SIGTERM has arrived, and no `SignalWait` has returned it yet.
 bool is_stop_pending();
-
-// Writes one line per event to standard error: "2026-01-31T12:00:00.123Z info master became leader
-// term=3".
-class StderrSink final : public LogSink {
- public:
-  void write(const LogLine&) override;
-};
 
 }  // namespace cluster::app

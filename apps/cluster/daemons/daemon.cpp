@@ -15,6 +15,7 @@
 #include "cluster/certificates.hpp"
 #include "cluster/credentials.hpp"
 #include "cluster/runtime.hpp"
+#include "daemon_log.hpp"
 #include "host_name.hpp"
 #include "local/local_provider.hpp"
 #include "program_version.hpp"
@@ -144,7 +145,11 @@ int run_daemon(const ConfiguredNode& configured, const DaemonOptions& daemon) {
   warn_of_role(*security, options->is_member);
   // Must come first, so that the signals are blocked in the runtime's threads too.
   SignalWait signals;
-  StderrSink sink;
+  DaemonLog sink;
+  const auto fail_after_log = [&sink](const Error& why) {
+    sink.flush();
+    return fail(why);
+  };
   const LogLevel log_level = configured.log_level;
   Logger logger(sink, "cluster", log_level);
   auto runtime = Runtime::threads({.security = *security,
@@ -156,7 +161,7 @@ int run_daemon(const ConfiguredNode& configured, const DaemonOptions& daemon) {
   for (const std::string& warning : configured.warnings)
     logger.warning("check the settings", "why", warning);
   auto node = Node::open(runtime, *std::move(options));
-  if (!node) return fail(node.error());
+  if (!node) return fail_after_log(node.error());
 
   std::atomic<bool> kill_tasks = false, failed = false, is_asked_to_stop = false,
                     lacks_space = false;
@@ -178,14 +183,14 @@ int run_daemon(const ConfiguredNode& configured, const DaemonOptions& daemon) {
   if (configured.dns) {
     auto client =
         CliClient::open(cluster_at(directory), ClientOptions{}.timeout, /*is_quiet=*/true, &sink);
-    if (!client) return fail(client.error());
+    if (!client) return fail_after_log(client.error());
     dns_client = *std::move(client);
     auto started = DnsServer::start(*dns_client, {.listen = *configured.dns});
-    if (!started) return fail(started.error());
+    if (!started) return fail_after_log(started.error());
     dns.emplace(*std::move(started));
   }
   if (daemon.on_open) {
-    if (auto ready = daemon.on_open(); !ready) return fail(ready.error());
+    if (auto ready = daemon.on_open(); !ready) return fail_after_log(ready.error());
   }
   int signal = signals.wait();
   if (failed) return 1;

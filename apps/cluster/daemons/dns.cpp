@@ -5,6 +5,7 @@
 #include "cli.hpp"
 #include "client.hpp"
 #include "daemon.hpp"
+#include "daemon_log.hpp"
 #include "signals.hpp"
 #include "text.hpp"
 
@@ -19,7 +20,7 @@ struct DnsOptions {
 
 int cmd_dns(const DnsOptions& options) {
   SignalWait signals;  // Before any thread starts.
-  StderrSink sink;
+  DaemonLog sink;
   const auto client = CliClient::open_for_daemon(options.client, sink);
   if (!client) return fail(client.error());
   const auto server = start_dns(**client, options.listen, options.dns);

@@ -6,6 +6,7 @@
 
 #include "cli.hpp"
 #include "client.hpp"
+#include "daemon_log.hpp"
 #include "local_cluster.hpp"
 #include "setting_options.hpp"
 #include "signals.hpp"
@@ -22,7 +23,7 @@ struct IngressCommandOptions {
 
 int cmd_ingress(const IngressCommandOptions& options) {
   SignalWait signals;  // Before any thread starts.
-  StderrSink sink;
+  DaemonLog sink;
   const std::string directory =
       chosen_directory(options.state.empty() ? default_directory() + "-ingress" : options.state);
   auto configured = options.given.settings().configure({.directory = directory});

@@ -35,7 +35,7 @@ std::string last_error_in(const std::string& path, std::uintmax_t begin) {
   std::ifstream file(path, std::ios::binary);
   file.seekg(static_cast<std::streamoff>(begin));
   constexpr std::string_view from_program = "cluster: ";
-  constexpr std::string_view from_log = " error ";  // `StderrSink` writes this after the time.
+  constexpr std::string_view from_log = " error ";  // `DaemonLog` writes this after the time.
   std::string line, found;
   while (std::getline(file, line)) {
     const std::size_t time_ends = line.find(' ');

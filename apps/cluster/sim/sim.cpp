@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <charconv>
+#include <cstdio>
 #include <limits>
 #include <memory>
 #include <optional>
@@ -12,9 +13,9 @@
 
 #include "base/random.hpp"
 #include "cli.hpp"
+#include "daemon_log.hpp"
 #include "history_file.hpp"
 #include "input_file.hpp"
-#include "signals.hpp"
 #include "sim/log_run.hpp"
 #include "sim_processes.hpp"
 #include "text.hpp"
@@ -91,7 +92,9 @@ SimTotals run_here(const SimPlan& plan) {
 int cmd_sim(const SimOptions& options) {
   auto plan = plan_of(options);
   if (!plan) return fail(plan.error());
-  StderrSink sink;
+  struct : LogSink {
+    void write(const LogLine& line) override { std::fputs(timed_text(line).c_str(), stderr); }
+  } sink;
   if (options.verbose) {
     plan->options.log_sink = &sink;
     plan->options.log_level = LogLevel::debug;
