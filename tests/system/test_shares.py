@@ -160,5 +160,20 @@ class SharesTest(team_cluster.TeamTest):
         self.alice("jobs")
 
 
+class JobMemoryTest(team_cluster.TeamTest):
+    @unittest.skipIf(b"san_init" in Path(PROGRAM).read_bytes(), "sanitizers keep freed memory")
+    def test_the_master_returns_the_memory_of_large_jobs_that_it_forgets(self):
+        def megabytes():
+            return int(re.search(r"RssAnon:\s*(\d+)", Path(f"/proc/{self.node.pid}/status").read_text())[1]) >> 10
+
+        job = "".join(f'[[stage]]\nname = "s{i}"\nshell = "true"\nafter = {[f"s{i - 1}"] if i else []}\n' for i in range(10_000))
+        before = megabytes()
+
+        for _ in range(8):
+            self.bob("kill", self.bob("submit", "-", input=job).stdout.strip())
+
+        until(lambda: megabytes() - before < 230, 10, "the master has only the team's share of these jobs")
+
+
 if __name__ == "__main__":
     team_cluster.main()
