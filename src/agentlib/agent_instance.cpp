@@ -232,10 +232,12 @@ Result<void> AgentInstance::open_on_node(const AgentOptions& options, Saved save
               [this](const wire::AccessVerdict& verdict) {
                 gate->on_verdict(verdict);
                 follow_masters(verdict.masters);
-                if (verdict.id != 0 ||
-                    save_removed_masters(directory, verdict.removed_members) == 0)
-                  return;
-                host.logger().with_part("agent").warning("cannot store which masters were removed");
+                if (verdict.id != 0) return;
+                host.post_disk([place = directory, removed = verdict.removed_members,
+                                logger = host.logger().with_part("agent")] {
+                  if (save_removed_masters(place, removed) != 0)
+                    logger.warning("cannot store which masters were removed");
+                });
               },
           .remove_volume =
               [this](const std::string& volume, AgentDriver::Observers::VolumeDone done) {

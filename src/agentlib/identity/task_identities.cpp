@@ -30,6 +30,18 @@ Result<void> publish_identity_file(const std::string& directory, const std::stri
   return code == 0 ? Result<void>() : system_error("write " + path, code);
 }
 
+Result<void> publish_identity(const std::string& all, const std::string& path,
+                              const std::map<std::string, std::string>& files) {
+  ::mkdir(all.c_str(), 0700);
+  ::mkdir(path.c_str(), 0755);
+  if (::chmod(all.c_str(), 0700) != 0 || ::chmod(path.c_str(), 0755) != 0)
+    return system_error("create " + path, errno);
+  for (const auto& [name, text] : files) {
+    if (auto done = publish_identity_file(path, name, text); !done) return done;
+  }
+  return {};
+}
+
 }  // namespace
 
 TaskIdentities::TaskIdentities(runtime::Host& host, const std::string& agent_directory,
@@ -58,16 +70,13 @@ void TaskIdentities::on_token(const wire::TaskToken& given) {
 }
 
 void TaskIdentities::on_tick() {
-  std::erase_if(entries_, [&](const auto& one) {
-    const auto& [task, entry] = one;
-    if (entry.kept_until > host_.now() ||
-        core_.tasks().find(TaskKey{jobs_framework(), task}) != nullptr)
-      return false;
-    if (docker_) docker_->close(directory_ + "/" + task.value());
-    std::error_code ignored;
-    std::filesystem::remove_all(directory_ + "/" + task.value(), ignored);
-    return true;
-  });
+  for (auto at = entries_.begin(); at != entries_.end();) {
+    auto& [task, entry] = *at;
+    const bool is_used = entry.kept_until > host_.now() || entry.open_writes > 0 ||
+                         core_.tasks().find(TaskKey{jobs_framework(), task}) != nullptr;
+    if (!is_used) remove(task, std::move(entry.socket));
+    at = is_used ? std::next(at) : entries_.erase(at);
+  }
   if (entries_.empty()) return;
   const Files shared = shared_files();
   for (auto& [task, entry] : entries_) update(task, entry, shared);
@@ -90,34 +99,56 @@ TaskIdentities::Files TaskIdentities::shared_files() const {
 
 void TaskIdentities::update(const TaskId& task, Entry& entry, Files files) {
   files[identity_token_file] = entry.token;
-  const auto written = write(directory_ + "/" + task.value(), entry, files);
-  if (!written && !entry.has_failed)
-    host_.logger().with_part("agent").warning("cannot update a task's identity", "task", task,
-                                              "why", written.error().context);
-  entry.has_failed = !written;
+  if (files == entry.written) return;
+  Files changed = files;
+  std::erase_if(changed, [&](const auto& file) {
+    return entry.written.contains(file.first) && entry.written.at(file.first) == file.second;
+  });
+  entry.written = std::move(files);
+  entry.open_writes += 1;
+  host_.post_disk(
+      [&host = host_, all = directory_, task, changed = std::move(changed),
+       done = lifeline_.guard([this, task](const Result<void>& how) { on_written(task, how); })] {
+        host.post([pass = done, how = publish_identity(all, all + "/" + task.value(),
+                                                       changed)]() mutable { pass(how); });
+      });
 }
 
-Result<void> TaskIdentities::write(const std::string& path, Entry& entry, const Files& files) {
-  if (entry.written.empty()) {
-    ::mkdir(directory_.c_str(), 0700);
-    ::mkdir(path.c_str(), 0755);
-    if (::chmod(directory_.c_str(), 0700) != 0 || ::chmod(path.c_str(), 0755) != 0)
-      return system_error("create " + path, errno);
-  }
-  if (!entry.socket && files.at(identity_masters_file).empty()) {
+// Only the node thread can make a socket. It does that when the disk has just worked.
+void TaskIdentities::on_written(const TaskId& task, const Result<void>& written) {
+  Entry& entry = entries_.at(task);
+  entry.open_writes -= 1;
+  const auto done = written ? serve(directory_ + "/" + task.value(), entry) : written;
+  if (!done && !entry.has_failed)
+    host_.logger().with_part("agent").warning("cannot update a task's identity", "task", task,
+                                              "why", done.error().context);
+  entry.has_failed = !done;
+  if (!done) entry.written.clear();
+}
+
+Result<void> TaskIdentities::serve(const std::string& path, Entry& entry) {
+  if (!entry.socket && shared_files().at(identity_masters_file).empty()) {
     const std::string socket = path + "/" + identity_socket_file;
     const auto listener = host_.transport().listen(unix_endpoint(socket));
     if (!listener) return listener.error();
     ::chmod(socket.c_str(), 0666);
     entry.socket = std::make_unique<TaskSocket>(host_, *listener, masters_);
   }
-  for (const auto& [name, text] : files) {
-    if (entry.written.contains(name) && entry.written.at(name) == text) continue;
-    if (auto done = publish_identity_file(path, name, text); !done) return done;
-    entry.written[name] = text;
-  }
   if (!docker_) docker_ = std::make_unique<DockerSockets>(host_, masters_);
   return docker_->serve(path, entry.token);
+}
+
+void TaskIdentities::remove(const TaskId& task, std::unique_ptr<TaskSocket> socket) {
+  const std::string path = directory_ + "/" + task.value();
+  closing_.push_back(std::move(socket));
+  host_.post_disk([&host = host_, path, done = lifeline_.guard([this, path] {
+    if (docker_) docker_->close(path);
+    closing_.pop_front();
+  })] {
+    std::error_code ignored;
+    std::filesystem::remove_all(path, ignored);
+    host.post(done);
+  });
 }
 
 }  // namespace cluster::agentlib

@@ -2,6 +2,7 @@
 // the masters. Node thread only.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <memory>
 #include <string>
@@ -20,7 +21,8 @@ class TaskIdentities {
   TaskIdentities(runtime::Host&, const std::string& agent_directory, const AgentCore&,
                  const KnownMasters&);
 
-  // The files exist on return, unless the disk is full; then they are written later.
+  // The disk thread writes the files, before any later commit of the checkpoint, and so before the
+  // task starts. If the disk is full, they are written later.
   void on_token(const wire::TaskToken&);
 
  private:
@@ -28,7 +30,8 @@ class TaskIdentities {
   struct Entry {
     std::string token;
     Time kept_until{};  // A token arrives before its task.
-    Files written;
+    Files written;      // Includes those that are being written.
+    int open_writes = 0;
     std::unique_ptr<TaskSocket> socket;
     bool has_failed = false;
   };
@@ -36,16 +39,20 @@ class TaskIdentities {
   void on_tick();
   Files shared_files() const;
   void update(const TaskId&, Entry&, Files);
-  Result<void> write(const std::string& path, Entry&, const Files&);
+  void on_written(const TaskId&, const Result<void>&);
+  Result<void> serve(const std::string& path, Entry&);
+  void remove(const TaskId&, std::unique_ptr<TaskSocket>);
 
   runtime::Host& host_;
   const std::string directory_;
   const AgentCore& core_;
   const KnownMasters& masters_;
   std::map<TaskId, Entry> entries_;
+  std::deque<std::unique_ptr<TaskSocket>> closing_;  // Their directories are being removed.
   std::unique_ptr<DockerSockets>
       docker_;  // It is made for the first task, because it has a thread.
   std::unique_ptr<runtime::Alarm> alarm_;
+  runtime::Lifeline lifeline_;
 };
 
 }  // namespace cluster::agentlib

@@ -6,6 +6,7 @@
 #include <array>
 #include <cerrno>
 
+#include "base/files/owned_file.hpp"
 #include "cluster/text.hpp"
 #include "runtime/net/socket.hpp"
 
@@ -22,7 +23,7 @@ namespace {
 
 Result<std::string> read_small_file(const std::string& path) {
   constexpr std::size_t size_max = 1 << 20;
-  Descriptor file([&] { return ::open(path.c_str(), O_RDONLY | O_CLOEXEC); });
+  const agentlib::OwnedFile file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (file.get() < 0) return cannot_read(path);
   std::string text;
   std::array<char, 4096> buffer;

@@ -1,5 +1,10 @@
 // Real nodes on loopback that create, join, renew, rotate and revoke.
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <atomic>
+#include <fstream>
+#include <future>
 #include <list>
 #include <thread>
 
@@ -10,6 +15,7 @@
 #include "cluster/contexts.hpp"
 #include "cluster/credentials.hpp"
 #include "runtime/host.hpp"
+#include "runtime/net/socket.hpp"
 #include "runtime/transport.hpp"
 #include "tests/unit/client/embedded_cluster.hpp"
 
@@ -249,6 +255,31 @@ TEST_CASE("a follower forwards the renewals of agents, and nobody else can", "[p
   request.verb = pki::Verb::forward;
   request.certificate = state.certificate;
   CHECK_FALSE(ask_only(leader, site.login("alice").tls(), request));
+}
+
+TEST_CASE("a folder whose disk hangs holds up no connection", "[pki]") {
+  const Site site;
+  const pki::Folder folder(site.folder);
+  REQUIRE(folder.create());
+  const std::string pipe = folder.path_of("pipe");  // Opening it waits for a writer.
+  REQUIRE(::mkfifo(pipe.c_str(), 0600) == 0);
+  std::atomic<pid_t> reader = 0;
+  const std::jthread reading([&] {
+    reader = ::gettid();
+    static_cast<void>(folder.read("pipe"));
+  });
+  CHECK(becomes([&] {
+    std::string number, name, state;
+    std::ifstream("/proc/self/task/" + std::to_string(reader) + "/stat") >> number >> name >> state;
+    return state == "S";
+  }));
+
+  auto listening = std::async(std::launch::async, [] {
+    return net::open_listener({"127.0.0.1", 0});
+  });
+
+  CHECK(listening.wait_for(20s) == std::future_status::ready);
+  std::ofstream(pipe).close();
 }
 
 TEST_CASE("a rotation waits for masters, outlasts its leader, and absent holders catch up",

@@ -9,19 +9,22 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "base/files/owned_file.hpp"
 #include "runtime/net/socket.hpp"
 #include "runtime/net/text_file.hpp"
 
 namespace cluster::pki {
 namespace {
 
+// A `net::Descriptor` is opened under a lock that every new connection needs, and a disk may hang.
+using agentlib::OwnedFile;
+
 Error cannot_write(const std::string& path, int number) {
   return {Errc::storage, "cannot write " + path + ": " + net::describe_errno(number)};
 }
 
 bool sync_directory(const std::string& path) {
-  const net::Descriptor directory(
-      [&] { return ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
+  const OwnedFile directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   return directory.get() >= 0 && ::fsync(directory.get()) == 0;
 }
 
@@ -63,7 +66,7 @@ Result<void> Folder::create() const {
 
 Result<std::string> Folder::read(const char* name) const {
   const std::string path = path_of(name);
-  const net::Descriptor file([&] { return ::open(path.c_str(), O_RDONLY | O_CLOEXEC); });
+  const OwnedFile file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (file.get() < 0) return net::cannot_read(path);
   std::string content;
   std::array<char, 8192> buffer{};
@@ -78,7 +81,7 @@ Result<void> Folder::write(const char* name, const std::string& content) const {
   if (const auto present = read(name); present && *present == content) return {};
   const std::string path = path_of(name);
   std::string draft = path + ".XXXXXX";
-  const net::Descriptor file([&] { return ::mkostemp(draft.data(), O_CLOEXEC); });
+  const OwnedFile file(::mkostemp(draft.data(), O_CLOEXEC));
   if (file.get() < 0) return cannot_write(path, errno);
   if (inherit_owner(file.get(), path_) && write_whole(file.get(), content) &&
       ::rename(draft.c_str(), path.c_str()) == 0 && sync_directory(path_))
