@@ -112,6 +112,21 @@ void OutputCopier::finish() {
     [[maybe_unused]] int ignored = ::ftruncate(file_, length_);
   }
   restore_removed_output(file_, sandbox_ + "/" + name_);
+  if (begin_ > 0 || info.st_size > 0) sync();
+}
+
+// The task's end is recorded next. After a power cut, a shorter log would look complete.
+void OutputCopier::sync() const {
+  const auto sync_file = [](const std::string& path) {
+    const int file = ::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (file < 0) return;
+    ::fdatasync(file);
+    ::close(file);
+  };
+  if (begin_ > 0) {
+    for (const OutputPart& part : list_output_parts(sandbox_, name_)) sync_file(part.path);
+  }
+  sync_file(sandbox_ + "/" + name_);
 }
 
 void OutputCopier::write(const char* data, std::size_t size) {

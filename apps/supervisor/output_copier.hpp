@@ -36,11 +36,12 @@ class OutputCopier {
   void trim();  // Removes the oldest files beyond the limit.
   // Copies available output, at most one buffer. Returns false if there was none.
   bool copy();
-  // Copies the rest. Call it after the last writer has died.
+  // Copies the rest, and makes all of it durable. Call it after the last writer has died.
   void finish();
 
  private:
   void write(const char* data, std::size_t size);
+  void sync() const;
   void skip_gap();
   int open_file();
   void begin_next_file();

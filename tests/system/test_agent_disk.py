@@ -90,17 +90,36 @@ class AgentDiskTest(ClusterTest):
                 {{ name = "make", shell = "mkdir -p a/b; for i in $(seq {count}); do seq 10 > a/b/$i; done", outputs = ["a/b"] }},
                 {{ name = "count", after = ["make"], shell = "cat inputs/make/a/b/* | wc -l > $CLUSTER_RESULT" }}]""")
             self.cluster("wait", job, check=True)
-            disk.power_off()
-            self.agent.kill()
-            self.agent.wait()
-            kill_all(processes_of(self.disk))
-            disk.mount_again()
-            self.start_agent()
+            self.cut_power(disk)
 
             self.cluster("retry", job, "--stage", "count", "--wait", check=True)
 
             self.assertEqual(self.cluster("result", job, "count").stdout.strip(), str(10 * count))
             self.assertNotIn(f"{job}.make.0.2", [task["id"] for task in self.cluster.tasks(job)])
+
+    def cut_power(self, disk: LoopDisk) -> None:
+        """Only the disk loses its power, so the machine keeps its boot id."""
+        disk.power_off()
+        self.agent.kill()
+        self.agent.wait()
+        kill_all(processes_of(self.disk))
+        disk.mount_again()
+        self.start_agent()
+
+    def test_logs_survive_a_power_loss_and_no_task_starts_twice(self) -> None:
+        disk = LoopDisk(self, self.disk)
+        self.addCleanup(command, "umount", "--lazy", self.disk)
+        self.start_agent()
+        done = self.cluster.submit('shell = "seq 1000"')
+        self.cluster("wait", done, check=True)
+        once = self.cluster.submit(f'at_most_once = true\nshell = "echo ran >> {self.cluster.base}/once; sleep 600"')
+        until(lambda: self.runs("once"), 30, "the task has started")
+
+        self.cut_power(disk)
+
+        until(lambda: self.cluster.job(once)["state"] == "failed", 30, "its job has failed")
+        self.assertEqual(self.runs("once"), 1)
+        self.assertEqual(self.cluster("logs", done, check=True).stdout.split(), [str(i + 1) for i in range(1000)])
 
 
 if __name__ == "__main__":

@@ -1,6 +1,10 @@
 // How the process launcher starts a task: sandbox, preparation, order, supervisor.
+#include <fcntl.h>
+#include <unistd.h>
 #include <algorithm>
 #include <cstring>
+
+#include <cerrno>
 #include <filesystem>
 #include <utility>
 
@@ -26,6 +30,7 @@
 #include "api/wire/spec_codec.hpp"
 #include "base/check.hpp"
 #include "base/files/confined_directory.hpp"
+#include "base/files/owned_file.hpp"
 #include "base/files/record_fields.hpp"
 #include "base/files/worker.hpp"
 #include "base/task/check_label.hpp"
@@ -60,6 +65,14 @@ int write_check_address(const TaskSpec& spec, const std::string& run) {
     for (const TaskContainer& container : spec.settings.containers) add_ports(container.checks);
   }
   return write_file(run, check_address_file, text, {});
+}
+
+int sync_order(const std::string& run) {
+  for (const char* name : {order_file, ".", "..", "../..", "../../.."}) {
+    const OwnedFile file(::open((run + "/" + name).c_str(), O_RDONLY | O_CLOEXEC));
+    if (!file || ::fsync(file.get()) != 0) return errno;
+  }
+  return 0;
 }
 
 }  // namespace
@@ -269,6 +282,8 @@ void ProcessLauncher::run_order(const TaskKey& key, Run& run, const Request& req
   const std::string directory = run_directory(options_.directory, key);
   int code = write_check_address(spec, directory);
   if (code == 0) code = write_orders(directory, order);
+  // Whatever the disk loses, the next agent finds this order, and knows that the task may have run.
+  if (code == 0 && spec.settings.at_most_once) code = sync_order(directory);
   if (code != 0) {
     return fail(key, run, "disk", "cannot write " + directory + ": " + std::strerror(code));
   }

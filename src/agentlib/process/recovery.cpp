@@ -11,6 +11,7 @@
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/container/translate.hpp"
+#include "agentlib/health/task_policy.hpp"
 #include "agentlib/modules/network_module.hpp"
 #include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/process/process_launcher.hpp"
@@ -106,7 +107,11 @@ void ProcessLauncher::recover(const TaskRow& row) {
     run.image_files = files_.hold(directory, *order);
     run.starts_later = starts_later(*order);
   }
+  // A disk can lose the supervisor's records although the machine has not restarted.
+  bool may_have_run =
+      row.status.state == TaskState::running && row.status.reason != reason_restarting;
   if (auto spec = wire::decode_task_spec(row.spec.view())) {
+    if (order && spec->settings.at_most_once) may_have_run = true;
     const auto& network = options_.files.modules.network;
     if (order && network) network->guard_earlier_task(options_.directory, row.key, *spec, *order);
     run.yields_memory = limits_of(*spec).yields_memory();
@@ -124,7 +129,7 @@ void ProcessLauncher::recover(const TaskRow& row) {
   }
   // No supervisor has started, but one may be about to. Only the first process that creates the
   // file may run the task.
-  if (!row.kill_requested && !row.ends_with_agent) {
+  if (!row.kill_requested && !row.ends_with_agent && !may_have_run) {
     return begin(row.key, run, {.spec = row.spec, .restarts = row.restarts});
   }
   std::error_code error;
@@ -135,6 +140,11 @@ void ProcessLauncher::recover(const TaskRow& row) {
   if (taken == EEXIST && supervisor) return attach(row.key, run, *supervisor);
   // The file could not be created. Without the order, a late supervisor can't start the task.
   if (taken != 0) fs::remove(directory + "/" + order_file, error);
+  if (may_have_run) {
+    return end(row.key, run,
+               TaskEnd{.reason = reason_machine_restarted,
+                       .message = "its records are lost, and how the task ended is not known"});
+  }
   end(row.key, run,
       TaskEnd{.message = row.kill_requested ? "killed before it was started"
                                             : "its agent ended before it began"});
