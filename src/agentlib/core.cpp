@@ -491,6 +491,9 @@ void AgentCore::on_disk_fault(const std::optional<runtime::DiskFault>& fault, Ef
     problem = {.kind = fault->has_failed ? wire::problem_disk_failed : wire::problem_disk_stalled,
                .message = fault->message,
                .blocks_launches = true};
+    // The supervisors read their lease from a file.
+    if (options_.fence.after != Duration())
+      problem->message += "; fencing may have stopped the tasks that write to its volumes";
   }
   if (std::exchange(disk_fault_, problem) == problem) return;
   has_new_condition_ = true;
@@ -569,7 +572,6 @@ void AgentCore::advance_stop(const Timestamp& at, Effects& effects) {
   stop_ = Stop::done;
   give_up_at_ = time_never;
   link_.quit(effects);
-  // Constructed in place, because gcc 12 misreads a move here.
   effects.then.emplace_back(std::in_place_type<Stopped>);
 }
 

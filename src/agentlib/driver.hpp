@@ -169,7 +169,7 @@ class AgentDriver final : public LaunchObserver, public ExecutorPort {
   std::unique_ptr<runtime::Alarm> alarm_;
   runtime::DiskHealth disks_{host_, options_.disks, [this] { return committer_->writing_since(); },
                              [this] { on_disk_tick(); }};
-  std::set<TaskKey> overdue_;  // These have not ended within their grace period.
+  std::map<TaskKey, bool> overdue_;  // These were told to end; true: their grace period is over.
   ExecutorLinks executors_;
   LaunchTrace trace_;
   std::map<std::string, std::string>

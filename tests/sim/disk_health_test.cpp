@@ -93,6 +93,24 @@ TEST_CASE_METHOD(WornCluster, "a staging task leaves a hung disk within a minute
   sick.machine->on_process = nullptr;
 }
 
+TEST_CASE_METHOD(WornCluster, "a launch that a hung disk has held beyond a failover never begins",
+                 "[sim][disks]") {
+  const Duration hang = GENERATE(25s, 2min);
+  sick.host->stall_disk(world.now() + hang);
+  submit("job");
+  int starts = 0;
+  sick.machine->on_process = [&](const TaskKey& key, bool is_running) {
+    starts += is_running && key.task.value().ends_with(".1");
+  };
+
+  cluster.crash(*cluster.leader());
+  pass(10min);
+
+  CHECK(starts == 0);
+  CHECK(state_of(task_of("job")) == TaskState::running);
+  sick.machine->on_process = nullptr;
+}
+
 TEST_CASE_METHOD(WornCluster, "a writer of a volume waits for a hung disk", "[sim][disks]") {
   sick.host->stall_disk(world.now() + 5min);
   submit("db", {{.kind = VolumeKind::persistent, .source = "data", .target = "/data"}});
@@ -115,9 +133,10 @@ TEST_CASE_METHOD(WornCluster, "a kill does not wait for a hung disk", "[sim][dis
   sick.host->stall_disk(world.now() + 5min);
 
   cluster.propose(StopJob{.job = JobId("job"), .reason = "it is not needed"});
-  pass(1min);
-
+  pass(15s);
   CHECK_FALSE(cluster.checker().is_running(task));
+  pass(45s);
+
   CHECK(state().jobs().at(JobId("job")).state == JobState::stopped);
 }
 

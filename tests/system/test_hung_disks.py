@@ -13,13 +13,15 @@ class DiskTest(ClusterTest):
     up = ("--masters", "1", "--agents", "0", "--insecure")
 
     def start_agent(self, directory: str) -> None:
+        """The agent's log is on the same disk as its directory."""
+
         def connected() -> set[str]:
             return {agent["id"] for agent in self.cluster.json("agents") if agent["state"] == "registered"}
 
         before = connected()
         masters = ",".join(master["endpoint"] for master in self.cluster.json("masters"))
         self.addCleanup(lambda: kill_all(processes_of(directory)))
-        with open(f"{self.cluster.directory}/log/agents.log", "ab") as log:
+        with open(f"{directory}.log", "ab") as log:
             self.stop_later(subprocess.Popen([PROGRAM, "agent", "--masters", masters, "--dir", directory, "--insecure"],
                                              stdout=log, stderr=log))
         until(lambda: connected() - before, 30, "the agent is registered")
@@ -50,7 +52,7 @@ class FrozenDiskTest(DiskTest):
         disk = self.mount(f"{base}/frozen")
         self.start_agent(disk.path + "/agent")
         # Its output blocks its supervisor.
-        old = self.cluster.submit(f'cpus = 0.1\nkill_grace = "1s"\n'
+        old = self.cluster.submit(f'cpus = 0.1\nkill_grace = "10m"\n'
                                   f'shell = "echo $$ > {base}/pid; while sleep 0.1; do echo tick; done"\n')
         until(lambda: self.cluster.running(old) and (base / "pid").exists() and (base / "pid").read_text(), 30,
               "the first task runs")
@@ -85,11 +87,15 @@ class FailedDiskTest(DiskTest):
         self.await_event("agent_disk_failed", 20)
         self.check_verdict("agents", "has failed")
 
+        kill_all(processes_of(disk.path))
+        self.await_event("agent_unreachable", 40)
+        self.assertRegex(" ".join(self.cluster("doctor").stdout.split()), "is unreachable, and has reported .* has failed")
+
 
 class MasterDiskTest(DiskTest):
     up = ("--masters", "3", "--agents", "0", "--insecure")
 
-    def test_a_follower_with_a_frozen_disk_is_named(self) -> None:
+    def test_a_follower_with_a_frozen_or_failed_disk_is_named(self) -> None:
         name = "master-2" if self.cluster.leader() == "master-1" else "master-1"
         arguments = self.cluster.daemons()[name]["arguments"]
         directory = pathlib.Path(arguments[arguments.index("--dir") + 1])
@@ -108,6 +114,11 @@ class MasterDiskTest(DiskTest):
 
         self.await_event("master_disk_recovered", 30)
         self.assertNotIn("stalled", self.cluster("doctor").stdout)
+
+        disk.power_off()
+        program("kv", "put", "--dir", self.cluster.directory, "key", "other", check=True)
+        until(lambda: "has failed" in self.cluster("events", "--kind", "master_disk_fault").stdout, 30,
+              "an event says why the master has stopped")
 
 
 if __name__ == "__main__":

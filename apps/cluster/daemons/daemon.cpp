@@ -7,6 +7,7 @@
 
 #include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -174,7 +175,7 @@ int run_daemon(const ConfiguredNode& configured, const DaemonOptions& daemon) {
   if (!node) return fail_after_log(node.error());
 
   std::atomic<bool> kill_tasks = false, failed = false, is_asked_to_stop = false,
-                    lacks_space = false;
+                    lacks_space = false, has_bad_disk = false;
   node->on_stop_requested([&](bool kill) {
     kill_tasks = kill;
     is_asked_to_stop = true;
@@ -182,6 +183,7 @@ int run_daemon(const ConfiguredNode& configured, const DaemonOptions& daemon) {
   });
   node->on_failed([&](const Error& error) {
     lacks_space = has_both_parts && error.code == Errc::disk_full;
+    has_bad_disk = error.code == Errc::storage || error.code == Errc::read_only;
     failed = !lacks_space;
     logger.error(failed ? "cannot go on" : "the master waits for disk space; the agent continues",
                  "why", error.message());
@@ -203,6 +205,8 @@ int run_daemon(const ConfiguredNode& configured, const DaemonOptions& daemon) {
     if (auto ready = daemon.on_open(); !ready) return fail_after_log(ready.error());
   }
   int signal = signals.wait();
+  // The other masters ask every second, and record why this one has stopped.
+  if (has_bad_disk) signals.wait(std::chrono::seconds(2));
   if (failed) return 1;
   if (signal == 0 && lacks_space) {
     const auto ended = wait_for_space(signals, directory, is_asked_to_stop);

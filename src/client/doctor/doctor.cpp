@@ -56,6 +56,7 @@ constexpr ClusterCheck cluster_checks[] = {
     {"the quotas", check_quota_names},
     {"the ports of teams", check_team_ports},
     {"the recent events", check_recent_trouble},
+    {"the disks of absent agents", check_disks_of_absent_agents},
     {"the waiting jobs", check_long_waits},
     {"the schedules", check_failing_schedules},
     {"the ingresses", check_ingresses},

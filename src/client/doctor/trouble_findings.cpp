@@ -82,6 +82,38 @@ Op<std::vector<Finding>> check_recent_trouble(Call call) {
   co_return findings;
 }
 
+// Such an agent cannot register with a new leader, so only the events know its problem.
+Op<std::vector<Finding>> check_disks_of_absent_agents(Call call) {
+  auto history =
+      co_await call.ask<EventHistory>(wire::GetEventHistory{.filter = {.kind = "agent"}});
+  if (!history) co_return history.error();
+  std::ranges::stable_sort(history->events, {}, &RecordedEvent::last_at);
+  std::map<std::string, const RecordedEvent*> faults;
+  std::set<std::string> absent;
+  for (const RecordedEvent& event : history->events) {
+    if (event.kind == "agent_unreachable") {
+      absent.insert(event.agent);
+    } else if (event.kind == "agent_disk_stalled" || event.kind == "agent_disk_failed") {
+      faults[event.agent] = &event;
+    } else if (event.kind == "agent_disk_recovered" || event.kind == "agent_returned" ||
+               event.kind == "agent_removed") {
+      faults.erase(event.agent);
+      absent.erase(event.agent);
+    }
+  }
+  std::vector<Finding> findings;
+  for (const auto& [agent, fault] : faults) {
+    if (!absent.contains(agent)) continue;
+    const Duration age = std::max<Duration>(call.host().wall_now() - fault->last_at, Duration());
+    findings.push_back(
+        {.severity = FindingSeverity::broken,
+         .what = fmt::format("Agent {} is unreachable, and has reported {} ago: {}.", agent,
+                             age_text(age), fault->message),
+         .todo = {"Check that disk: `dmesg` on its machine. After a stall it returns by itself."}});
+  }
+  co_return findings;
+}
+
 Op<std::vector<Finding>> check_long_waits(Call call) {
   const wire::GetEventHistory get{.filter = {.kind = trouble::job_waiting},
                                   .project = call.project()};

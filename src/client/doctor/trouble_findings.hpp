@@ -9,6 +9,8 @@
 namespace cluster::calls {
 
 Op<std::vector<Finding>> check_recent_trouble(Call);  // OOM kills and lost readiness.
+// Names the disks of unreachable agents that have last reported them as hung or failed.
+Op<std::vector<Finding>> check_disks_of_absent_agents(Call);
 Op<std::vector<Finding>> check_long_waits(Call);
 Op<std::vector<Finding>> check_failing_schedules(Call);
 

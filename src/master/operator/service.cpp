@@ -347,11 +347,13 @@ wire::MasterStatus Service::status_for(const Caller& sender) {
   status.knows_await_reader = true;  // Only for 1.1.0: its clients read this. Delete it.
   // Only for 1.1.0: delete `has_receipts`. A leader of 1.1.0 may serve an earlier format.
   status.has_receipts = state.format() >= registry::format_oldest_served;
+  status.disk_problem = disks_.problem();
   if (const auto failure = replog::why_stopped(parts_.log)) {
+    if (failure->code == Errc::storage || failure->code == Errc::read_only)
+      status.disk_problem = "its disk has failed: " + failure->context;
     status.failure = failure->message();
     status.is_disk_full = failure->code == Errc::disk_full;
   }
-  status.disk_problem = disks_.problem();
   status.is_https = is_https_;
   if (parts_.secrets) status.secrets_keys = parts_.secrets->key_names();
   status.now = host_.wall_now();
