@@ -67,6 +67,15 @@ class Detours(three_masters.ThreeMasters):
                                      for way in ("direct", "forwarded"))
             self.assertEqual(forwarded, direct)
 
+    def test_a_newcomer_logs_in(self) -> None:
+        token = self.admin("join-tokens", "create", "user", "nina", "--rights", "viewer").stdout.strip()
+        self.cut_off("drop")
+        nina = team_cluster.User(self.base, "nina")
+
+        nina("login", token, group=GROUP)
+
+        nina("jobs", group=GROUP)
+
     def test_a_leader_that_no_follower_can_dial_is_not_taken_for_lost(self) -> None:
         leader = self.cut_off("reject with tcp reset", only_client="")
 

@@ -114,7 +114,7 @@ struct Trust {
   CLUSTER_FIELDS(authorities, signer, signing_key, revoked, masters, lifetime, step, epoch, version)
 };
 
-// With `forward`, a master passes an agent's `renew` on to the leader.
+// With `forward`, a master passes a `join` or `renew` on to the leader.
 enum class Verb : std::uint8_t { hello, watch, join, renew, leave, forward };
 
 struct Request {
@@ -127,8 +127,8 @@ struct Request {
   std::uint32_t step = 0;  // renew: see `IdentityRecord`.
   std::string version{};   // watch: responds once the trust has another one, or after `wait`.
   Duration wait{};
-  bool wants_forwarding = false;  // renew: the sender's last one has not reached the leader.
-  std::string certificate{};      // forward: the agent has shown this, from the next address.
+  bool wants_forwarding = false;  // join, renew: the sender has not reached the leader.
+  std::string certificate{};      // forward: the sender has shown this, from the next address.
   std::string from{};
   CLUSTER_FIELDS(verb, secret, endpoint, hostname, hosts, agent, step, version, wait,
                  wants_forwarding, certificate, from)

@@ -243,14 +243,13 @@ TEST_CASE("a follower forwards the renewals of agents, and nobody else can", "[p
   };
   const Tls of_agent{certificate_files(certificates_in(agent.folder()))};
   pki::Request request = state.renewal();
-  CHECK_FALSE(ask_only(follower, of_agent, request));
-
-  request.wants_forwarding = true;
   CHECK(becomes([&] {
     const auto renewed = ask_only(follower, of_agent, request);
     return renewed && renewed->identity.id == state.identity.id && !renewed->certificate.empty() &&
            renewed->trust->signing_key.data.empty();
   }));
+
+  CHECK_FALSE(ask_only(follower, of_agent, {.verb = pki::Verb::join, .secret = "guessed"}));
 
   request.verb = pki::Verb::forward;
   request.certificate = state.certificate;

@@ -67,7 +67,9 @@ Result<Response> Channel::ask(const Exchange& exchange, const std::stop_token& s
       note_problem(problem, connected.error());
       continue;
     }
-    auto response = send(exchange.request(greeting_), exchange.deadline, stop);
+    Request request = exchange.request(greeting_);
+    if (!leaders.empty()) request.wants_forwarding = true;
+    auto response = send(request, exchange.deadline, stop);
     if (response && response->code == 0) return response;
     disconnect();
     Error error = response ? error_in(*response) : Error{Errc::no_leader, response.error().context};
@@ -76,7 +78,9 @@ Result<Response> Channel::ask(const Exchange& exchange, const std::stop_token& s
     note_problem(problem, error);
     const auto leader = parse_endpoint(response ? response->leader : "");
     if (!leader) outcome = Outcome::maybe;
-    if (leader && leaders.insert(*leader).second) untried.insert(untried.begin(), *leader);
+    // If the leader is out of reach, this master is asked again, and forwards the request.
+    if (leader && leaders.insert(*leader).second)
+      untried.insert(untried.begin(), {*leader, greeting_.endpoint});
   }
   Error error = problem.value_or(Error{Errc::unreachable, "no master has been reached"});
   if (error.code == Errc::unreachable)

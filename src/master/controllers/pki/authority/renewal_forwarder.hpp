@@ -1,4 +1,4 @@
-// Passes the renewals of agents that cannot reach the leader on to it. Node thread only.
+// Passes the joins and renewals of those who cannot reach the leader on to it. Node thread only.
 #pragma once
 
 #include <functional>

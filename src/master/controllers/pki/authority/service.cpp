@@ -31,6 +31,12 @@ bool is_from_agent(const ClusterState& state, const std::string& key, const Requ
          (token->info.uses == 0 || token->used_by.size() < token->info.uses);
 }
 
+bool has_token(const ClusterState& state, const Request& request) {
+  const std::string hash = net::digest_of(request.secret);
+  const auto token = documents::join_tokens.find(state, id_of(hash));
+  return token && token->hash == hash;
+}
+
 }  // namespace
 
 Service::Service(runtime::ListenerId listener, master::ControllerParts parts,
@@ -91,8 +97,7 @@ void Service::on_message(SessionId id, Bytes bytes) {
   if (request->verb == Verb::forward) {
     if (!is_master(id)) return drop(id);
     key = net::fingerprint_of(request->certificate);
-    if (!is_agent_key(key)) return drop(id);
-    request->verb = Verb::renew;
+    request->verb = request->secret.empty() ? Verb::renew : Verb::join;
   } else {
     request->certificate = parts_.host.transport().peer(id).unverified;
     request->from = session.from;
@@ -119,20 +124,18 @@ bool Service::is_master(SessionId id) const {
          });
 }
 
-bool Service::is_agent_key(const std::string& key) const {
-  const auto known = documents::identities.find(parts_.registry.state(), id_of(key));
-  return known && known->key == key && known->info.kind == IdentityKind::agent;
-}
-
 void Service::pass_to_leader(SessionId id, const Request& request, ResolvedNames addresses) {
   const auto session = sessions_.find(id);
   if (session == sessions_.end()) return;
   auto* leader = controllers_.find<Leader>();
   if (leader == nullptr) {
     const auto other = parts_.master.leader();
-    if (!other || request.verb != Verb::renew || !request.wants_forwarding ||
-        session->second.is_stranger || !is_agent_key(session->second.key))
-      return respond(id, redirect());
+    // Strangers without a token must not take the places of those who renew.
+    const bool is_known =
+        request.verb == Verb::renew
+            ? !session->second.is_stranger && request.secret.empty()
+            : request.verb == Verb::join && has_token(parts_.registry.state(), request);
+    if (!other || !request.wants_forwarding || !is_known) return respond(id, redirect());
     Request forwarded = request;
     forwarded.verb = Verb::forward;
     return forwarder_.forward(id, std::move(forwarded), *other);

@@ -45,7 +45,6 @@ class Service final : private runtime::SessionHandler {
   void on_applied(const std::vector<ClusterEvent>&);
   void on_alarm();
   bool is_master(SessionId) const;
-  bool is_agent_key(const std::string& key) const;
   void pass_to_leader(SessionId, const Request&, ResolvedNames);
   void watch(SessionId, const Request&);
   void on_barrier(SessionId, const Request&, bool is_passed);
