@@ -72,6 +72,24 @@ class NarrowLinks(unittest.TestCase):
         self.assertLess(self.sent_bytes(), 10 * SIZE)
         self.assertEqual(kv("get", "large").stdout.strip(), value)
 
+    def test_an_overload_is_refused_and_costs_no_lock(self) -> None:
+        self.narrow("8mbit")
+        keys = [f"large/{number}" for number in range(12)]
+        with subprocess.Popen([PROGRAM, "lock", "--masters", MASTERS, "--insecure", "held", "--", "sh", "-c", "echo; read _"],
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE) as lock:
+            assert lock.stdout is not None
+            lock.stdout.readline()
+
+            with concurrent.futures.ThreadPoolExecutor(len(keys)) as pool:
+                puts = list(pool.map(lambda key: program("kv", "put", key, "-", "--masters", MASTERS, "--insecure",
+                                                         "--timeout", "19s", input=large_value()), keys))
+
+            lock.communicate(b"\n")
+        self.assertEqual(lock.returncode, 0)
+        refused = [key for key, put in zip(keys, puts) if "more large values wait" in put.stderr and "may have" not in put.stderr]
+        self.assertTrue(refused, [put.stderr for put in puts])
+        self.assertNotEqual(kv("get", refused[0]).returncode, 0)
+
     def test_a_burst_of_values_is_sent_once(self) -> None:
         self.narrow("100mbit")
         count = 40

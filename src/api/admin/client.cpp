@@ -388,9 +388,10 @@ class Client::Impl final : public runtime::SessionHandler {
         request.last_problem = problem_of(failure->error);
         request.last_failure = failure->error.code;
         request.may_be_applied |= failure->error.outcome == Outcome::maybe;
-        const Duration pause = pause_after(request.body, failure->error.code);
-        return retry(request, std::max(pause, finder_.on_failure(request.at)),
-                     failure->error.code == Errc::overloaded);
+        const bool is_busy = failure->error.code == Errc::overloaded;
+        if (is_busy && is_large_command(request.body))
+          return on_full_links(id, request, std::move(failure->error));
+        return retry(request, finder_.on_failure(request.at), is_busy);
       }
       return finish(id, std::move(failure->error));
     }
@@ -402,6 +403,17 @@ class Client::Impl final : public runtime::SessionHandler {
       finder_.on_served(request.at);
     }
     finish(id, std::move(body));
+  }
+
+  // Another member needs the same links, and would let the command pass those that wait here. It
+  // is repeated only if the caller has the time for another full wait.
+  void on_full_links(std::uint64_t id, Request& request, Error why) {
+    constexpr Duration pause = std::chrono::seconds(2);
+    constexpr Duration time_needed = std::chrono::seconds(20);
+    finder_.on_served(request.at);
+    if (request.deadline - host_.now() >= time_needed) return retry(request, pause);
+    why.outcome = request.outcome();
+    finish(id, std::move(why));
   }
 
   void note_route(const Request& request, wire::MasterStatus& status) {

@@ -29,14 +29,6 @@ constexpr Duration home_poll_silence_max = std::chrono::seconds(20);
 constexpr Duration home_probe_silence_max = std::chrono::seconds(4);
 constexpr Duration home_patience = std::chrono::seconds(10);
 
-// Such a command may wait for a narrow link, and a repetition would need that link too. The master
-// answers by itself if it cannot commit it.
-bool is_large_command(const wire::AdminBody& request) {
-  constexpr std::size_t size_min = 16u << 10;
-  const auto* keys = request.get_if<wire::AskKeys>();
-  return keys != nullptr && keys->command.size() >= size_min;
-}
-
 // Returns how long a live peer may wait before it responds, beyond the time that any request may
 // take.
 Duration wait_of(const wire::AdminBody& request) {
@@ -99,9 +91,10 @@ Duration patience_of(const wire::AdminBody& request, bool is_at_home) {
   return is_at_home ? agent_patience : silence_max;
 }
 
-Duration pause_after(const wire::AdminBody& request, Errc refusal) {
-  if (refusal != Errc::overloaded || !is_large_command(request)) return {};
-  return std::chrono::seconds(1);
+bool is_large_command(const wire::AdminBody& request) {
+  constexpr std::size_t size_min = 16u << 10;
+  const auto* keys = request.get_if<wire::AskKeys>();
+  return keys != nullptr && keys->command.size() >= size_min;
 }
 
 bool is_transient(Errc code) {

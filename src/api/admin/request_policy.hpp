@@ -33,8 +33,9 @@ Duration extension_of(const wire::AdminBody& request, Duration left);
 Duration silence_of(const wire::AdminBody& request, bool is_at_home);
 Duration patience_of(const wire::AdminBody& request, bool is_at_home);
 
-// Returns the shortest pause before a request that a master has refused is sent again.
-Duration pause_after(const wire::AdminBody& request, Errc refusal);
+// Such a command may wait for a narrow link, and a repetition would need that link too. The master
+// answers by itself if it cannot commit it.
+bool is_large_command(const wire::AdminBody& request);
 
 // True if the leader has changed or is about to change: a retry finds the new one.
 bool is_transient(Errc);

@@ -44,7 +44,8 @@ Op<LeaseLoss> RemoteRegistry::lease_loss(LeaseId lease) {
 void RemoteRegistry::renew(KeptLeases::Renewal renewal) {
   const KeyCommand command{.body = KeepAlive{renewal.leases}};
   const Time sent_at = host_.now();  // Not later: masters may renew the leases from then on.
-  ask_locked(wire::AskKeys{encode(command)}, renewal.interval)
+  // It may wait behind a large value, and is of use for as long as the lease that it grants.
+  ask_locked(wire::AskKeys{encode(command)}, 3 * renewal.interval)
       .then([weak = weak_from_this(), leases = std::move(renewal.leases),
              sent_at](Result<wire::AdminBody> body) mutable {
         auto self = weak.lock();

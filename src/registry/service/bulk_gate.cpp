@@ -14,6 +14,8 @@ constexpr std::size_t bulk_window_min = 1u << 20;
 constexpr Duration bulk_delay_max = std::chrono::milliseconds(300);
 // Clients give up after this time by default.
 constexpr Duration bulk_wait_max = std::chrono::seconds(10);
+// A faster commit says too little about the link to refuse all that waits.
+constexpr Duration telling_commit_min = std::chrono::seconds(1);
 constexpr std::size_t bulk_waiting_bytes_max = 128u << 20;
 
 std::size_t bulk_of(const BulkGate::Command& command) {
@@ -40,8 +42,15 @@ BulkGate::Decisions BulkGate::on_end(Time now, const Pass& ended, bool is_commit
                 "a command ends once, after it has passed");
   passed_bytes_ -= bulk_of(ended.command);
   if (is_committed) measure(std::max(now - ended.at, Duration(1)), ended);
+  const bool is_telling =
+      is_committed && bulk_of(ended.command) != 0 && now - ended.at >= telling_commit_min;
   Decisions decisions;
-  while (!waiting_.empty()) {
+  const auto leave = [this](const Command& command) {
+    waiting_bytes_ -= command.bytes;
+    if (command.session != 0 && --sessions_.at(command.session) == 0)
+      sessions_.erase(command.session);
+  };
+  for (; !waiting_.empty(); waiting_.pop_front()) {
     const Command command = waiting_.front().command;
     if (now - waiting_.front().since > bulk_wait_max) {
       decisions.refused.push_back(command.number);
@@ -50,11 +59,20 @@ BulkGate::Decisions BulkGate::on_end(Time now, const Pass& ended, bool is_commit
     } else {
       break;
     }
-    waiting_.pop_front();
-    waiting_bytes_ -= command.bytes;
-    if (command.session != 0 && --sessions_.at(command.session) == 0)
-      sessions_.erase(command.session);
+    leave(command);
   }
+  if (!is_telling) return decisions;
+  std::size_t bytes_ahead = passed_bytes_;
+  std::erase_if(waiting_, [&](const Waiting& one) {
+    const double seconds_left = in_seconds(one.since + bulk_wait_max - now);
+    if (static_cast<double>(bytes_ahead) <= bytes_per_second_ * seconds_left) {
+      bytes_ahead += one.command.bytes;
+      return false;
+    }
+    decisions.refused.push_back(one.command.number);
+    leave(one.command);
+    return true;
+  });
   return decisions;
 }
 

@@ -65,11 +65,14 @@ TEST_CASE("a log that is slow for small commands too gets more large ones", "[re
 TEST_CASE("what the link cannot carry in time is refused", "[registry][gate]") {
   BulkGate gate;
   const BulkGate::Pass first = fill_gate(gate, 8);
-  const BulkGate::Pass second = gate.on_end(gate_start + 2s, first, true).passed.at(0);
+  const BulkGate::Decisions measured = gate.on_end(gate_start + 2s, first, true);
+  const BulkGate::Pass second = measured.passed.at(0);
 
+  CHECK(measured.refused == std::vector<std::uint64_t>{7, 8});
+  CHECK(gate.on_command(gate_start + 2s, {7, 2 * gate_megabyte, 7}).refused.empty());
   CHECK(gate.on_command(gate_start + 2s, {9, gate_megabyte, 9}).refused ==
         std::vector<std::uint64_t>{9});
-  CHECK(gate.on_end(gate_start + 11s, second, false).refused ==
-        std::vector<std::uint64_t>{3, 4, 5, 6, 7, 8});
-  CHECK(gate.on_command(gate_start + 11s, {10, gate_megabyte, 3}).passed.size() == 1);
+  CHECK(gate.on_end(gate_start + 13s, second, false).refused ==
+        std::vector<std::uint64_t>{3, 4, 5, 6, 7});
+  CHECK(gate.on_command(gate_start + 13s, {10, gate_megabyte, 3}).passed.size() == 1);
 }
