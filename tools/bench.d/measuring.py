@@ -168,12 +168,17 @@ def migration(setup: Setup) -> list[Record]:
                      16 if setup.quick else 1024, isolate=isolation.by_itself)
 
 
+def hardware(setup: Setup) -> list[Record]:
+    return setup.run(sys.executable, "-B", programs.ROOT / "bench/hardware_bench.py", setup.build,
+                     2 if setup.quick else 40, isolate=isolation.by_itself)
+
+
 @dataclasses.dataclass
 class Part:
     target: str
     run: Callable[[Setup], list[Record]]
     libraries: tuple[str, ...] = ()
-    needs_release: bool = True  # False if none of our code is on the measured path.
+    needs_release: bool = True  # False if the speed of our code hardly affects the figures.
 
 
 PARTS = {"log": Part("log_bench", log), "propose": Part("log_bench", propose, ("cluster_c",)),
@@ -183,7 +188,7 @@ PARTS = {"log": Part("log_bench", log), "propose": Part("log_bench", propose, ("
          "growth": Part("shape_bench", growth), "shape": Part("shape_bench", shape),
          "kubernetes": Part("shape_bench", kubernetes), "backups": Part("cluster_program", backups),
          "migration": Part("cluster_program", migration), "containers": Part("cluster_program", containers),
-         "dns": Part("dns_bench", dns),
+         "dns": Part("dns_bench", dns), "hardware": Part("cluster_program", hardware, needs_release=False),
          "mixed": Part("cluster_program", mixed, needs_release=False)}
 
 

@@ -272,9 +272,22 @@ def migration(records: list[Record]) -> Section:
                      "A pause is the median of three, with almost empty volumes.")
 
 
+def hardware(records: list[Record]) -> Section:
+    one = find(records, "hardware")
+    puts = f"{one['values']} concurrent puts of 1 MB"
+    pairs = [(f"{puts} (s)", one["puts_s"], one["plain_s"]),
+             ("sent by all masters (MB)", one["puts_bytes"] / 1e6, one["plain_bytes"] / 1e6)]
+    return Section("", [], [], details=comparison("plain TCP", pairs) + "\n\n" + table(["", "seconds"], [
+        ["the slowest `kv put` of one byte meanwhile", one["slowest_small_put_s"]],
+        ["from freezing an agent's disk until its staging task has run elsewhere", one["hung_disk_s"]]]),
+        introduction="## A narrow link and a hung disk\n\nEach of three masters can send 100 Mbit/s, with mTLS. Each put is "
+                     "a `cluster kv put` that has already started, and the first table has the medians of three bursts. "
+                     "Plain TCP sends each value twice, as the leader must. The disk is frozen once.")
+
+
 SECTIONS = {section.__name__: section
             for section in (log, propose, state, copy, keys, allocator, launches, arrays, failover, growth, shape,
-                            kubernetes, backups, migration, mixed, containers, dns)}
+                            kubernetes, backups, migration, hardware, mixed, containers, dns)}
 
 
 def replace_region(text: str, name: str, content: str) -> str:
