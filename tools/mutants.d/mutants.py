@@ -5,9 +5,10 @@ unnoticed, there is a list of such changes instead. The original text must occur
 The next field is for headers: it names the sources of src/replog that must be compiled again
 because their behaviour changes. The last field names the judge if it is not the simulated log:
 `keys` is the simulator of the registry's users, `tasks` that of whole clusters, `services` that of
-clusters with services, `schedules` that of clusters with schedules, `script` stands for the
-dialogues in tests/script, and other names are test files of tests/unit/replog (SUITE/NAME for
-another suite, sim/NAME for tests/sim), one of which must fail.
+clusters with services, `schedules` that of clusters with schedules, `harder` before
+nothing or `tasks` selects the seeds with bad hardware, `script` stands for the dialogues in
+tests/script, and other names are test files of tests/unit/replog (SUITE/NAME for another suite,
+sim/NAME for tests/sim), one of which must fail.
 """
 
 from advice_mutants import MUTANTS as ADVICE_MUTANTS
@@ -23,7 +24,7 @@ from discovery_mutants import MUTANTS as DISCOVERY_MUTANTS
 from fence_mutants import MUTANTS as FENCE_MUTANTS
 from flow_mutants import MUTANTS as FLOW_MUTANTS
 from graph_mutants import MUTANTS as GRAPH_MUTANTS
-from link_mutants import MUTANTS as LINK_MUTANTS
+from hardware_mutants import MUTANTS as HARDWARE_MUTANTS
 from login_mutants import MUTANTS as LOGIN_MUTANTS
 from migration_mutants import MUTANTS as MIGRATION_MUTANTS
 from port_mutants import MUTANTS as PORT_MUTANTS
@@ -484,7 +485,7 @@ MUTANTS += ADVICE_MUTANTS + BACKUP_MUTANTS
 MUTANTS += RECLAIM_MUTANTS
 MUTANTS += RECOVERY_MUTANTS
 MUTANTS += RESTORE_MUTANTS
-MUTANTS += LINK_MUTANTS
+MUTANTS += HARDWARE_MUTANTS
 MUTANTS += LOGIN_MUTANTS
 MUTANTS += PROFILE_MUTANTS
 MUTANTS += APPLICATION_MUTANTS
