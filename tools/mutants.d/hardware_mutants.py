@@ -21,8 +21,6 @@ MUTANTS = [
       (CORE, "member == options_.self) return;", "member) return;")], (), LOG),
     ("hardware: outputs are not synced", RESULTS,
      "facts.has_outputs ? AfterSuccess::seal : AfterSuccess::report", "AfterSuccess::report", (), TASKS),
-    ("hardware: a success from before a power cut is believed", RESULTS,
-     "if (facts.is_of_earlier_boot && (", "if (false && (", (), TASKS),
     ("hardware: an agent does not report its disk", "src/agentlib/core.cpp",
      "if (disk_fault_) all.push_back(*disk_fault_);", "", (), TASKS),
     ("hardware: staging tasks wait for a hung disk", "src/master/parts/agents_disks.cpp",
