@@ -55,7 +55,7 @@ struct WorkSpec {
   // True: two copies may have a piece while it moves. The next one is ready before the previous one
   // is told to stop.
   bool may_overlap = false;
-  std::uint32_t members_min = 1;  // No piece starts before this many copies offer to run it.
+  std::uint32_t members_min = 1;  // The first piece starts when this many copies offer to run it.
   // Limits how many pieces move at the same time, for balance or away from a leaving copy. 0: a
   // tenth of all pieces, at least one.
   std::uint32_t moves_max = 0;

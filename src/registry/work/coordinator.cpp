@@ -83,6 +83,7 @@ class Coordinator::Draft {
     std::erase_if(next_.failures, [this](const auto& one) { return one.first >= spec_.count; });
     for (std::uint32_t piece = 0; piece < next_.rows.size(); ++piece) {
       plan.pieces.push_back(to_piece(piece));
+      if (next_.rows[piece].token) plan.has_begun = true;
     }
     look_after_failures(plan);
     return plan;

@@ -1,7 +1,9 @@
 #include "registry/work/planner.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <limits>
+#include <numeric>
 #include <tuple>
 
 #include "base/check.hpp"
@@ -92,7 +94,9 @@ class KindPlanner {
     }
   }
 
-  Plan::Kind make() {
+  // With `levels_totals`, pieces also move to balance the pieces of all kinds together.
+  Plan::Kind make(bool levels_totals) {
+    levels_totals_ = levels_totals;
     place_waiting();
     const std::int64_t pieces = std::max<std::int64_t>(kind_.spec.count, 1);
     const std::int64_t most =
@@ -100,7 +104,17 @@ class KindPlanner {
     budget_ = most - on_their_way_;
     empty_leaving();
     if (!kind_.spec.is_sticky) balance();
-    return std::move(plan_);
+    return plan_;
+  }
+
+  // Called after `make`: true if the members' totals will still change because of this kind.
+  bool is_changing() const {
+    if (!plan_.starts.empty() || !plan_.moves.empty()) return true;
+    if (std::ranges::count(kind_.pieces, Phase::going, &PlanPiece::phase) > 0) return true;
+    if (budget_ > 0 || kind_.spec.is_sticky || open_.empty()) return false;
+    const auto share_of = [this](std::size_t member) { return seats_[member].share; };
+    const auto [least, most] = std::ranges::minmax(open_, {}, share_of);
+    return share_of(most) - share_of(least) > 1;
   }
 
  private:
@@ -167,7 +181,7 @@ class KindPlanner {
 
   void place_waiting() {
     std::vector<std::uint32_t> waiting;
-    bool has_begun = false;
+    bool has_begun = kind_.has_begun;
     for (std::uint32_t i = 0; i < kind_.pieces.size(); ++i) {
       if (kind_.pieces[i].phase == Phase::waiting) waiting.push_back(i);
       if (kind_.pieces[i].owner != nobody) has_begun = true;
@@ -305,7 +319,8 @@ class KindPlanner {
       const std::int64_t more = seat(from).share - seat(to).share;
       const std::int64_t more_of_all =
           totals_[static_cast<std::size_t>(from)] - totals_[static_cast<std::size_t>(to)];
-      if ((more > 1 || (more == 1 && more_of_all > 1)) && exchange(from, to)) return true;
+      if ((more > 1 || (levels_totals_ && more == 1 && more_of_all > 1)) && exchange(from, to))
+        return true;
     }
     return false;
   }
@@ -320,6 +335,7 @@ class KindPlanner {
   std::vector<std::int64_t> value_shares_;
   std::int64_t on_their_way_ = 0;
   std::int64_t budget_ = 0;
+  bool levels_totals_ = false;
   Plan::Kind plan_;
 };
 
@@ -336,9 +352,20 @@ Plan make_plan(const std::vector<PlanMember>& members, const std::vector<PlanKin
     }
   }
   Plan plan;
+  bool is_changing = false;
   for (std::size_t i = 0; i < kinds.size(); ++i) {
-    plan.kinds.push_back(KindPlanner(members, kinds[i], i, room, totals).make());
+    KindPlanner planner(members, kinds[i], i, room, totals);
+    plan.kinds.push_back(planner.make(false));
+    is_changing = is_changing || planner.is_changing();
   }
+  if (is_changing) return plan;
+  // A piece of a numerous kind is probably the cheapest to move.
+  std::vector<std::size_t> order(kinds.size());
+  std::ranges::iota(order, 0);
+  std::ranges::stable_sort(order, std::greater(),
+                           [&](std::size_t i) { return kinds[i].spec.count; });
+  for (const std::size_t i : order)
+    plan.kinds[i] = KindPlanner(members, kinds[i], i, room, totals).make(true);
   return plan;
 }
 

@@ -4,9 +4,9 @@
 // A waiting piece goes to the member with the fewest pieces of its kind. If the kind is spread over
 // an attribute, the attribute's value with the fewest pieces is chosen first. Running pieces move
 // only away from leaving members and for balance. Balancing stops when no two members (or values)
-// that could exchange pieces differ by more than one piece of the kind nor, if that is so, by more
-// than one piece of all kinds. So a joining member gets its share, and no pieces move between the
-// others.
+// that could exchange pieces differ by more than one piece of the kind nor, once that is so for all
+// kinds, by more than one piece in total. So a joining member gets its share, and no pieces move
+// between the others.
 #pragma once
 
 #include <cstdint>
@@ -47,6 +47,7 @@ struct PlanKind {
   WorkSpec spec;
   std::vector<bool> offers;  // For each member: whether it runs pieces of this kind.
   std::vector<PlanPiece> pieces;
+  bool has_begun = false;  // A piece has had an owner, so `members_min` no longer applies.
 };
 
 struct Plan {

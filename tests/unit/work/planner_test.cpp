@@ -157,6 +157,25 @@ TEST_CASE("kinds of one piece each are shared among the copies too", "[work][pla
   CHECK(has == std::vector<int>{3, 3, 3});
 }
 
+TEST_CASE("a single piece stays where it is while another kind can restore the balance",
+          "[work][planner]") {
+  const std::uint32_t count = GENERATE(4U, 6U, 30U);
+  std::vector<PlanKind> kinds{kind_of(1, 3), kind_of(count, 3)};
+  kinds[0].pieces[0] = {.phase = Phase::settled, .owner = 0};
+  for (std::uint32_t i = 0; i < count; ++i)
+    kinds[1].pieces[i] = {.phase = Phase::settled, .owner = static_cast<int>(i % 2)};
+
+  for (int round = 0; round < 20; ++round) {
+    const Plan plan = make_plan(copies(3), kinds);
+    CHECK(plan.kinds[0].moves.empty());
+    carry_out(plan.kinds[1], kinds[1]);
+  }
+
+  std::vector<std::size_t> totals = shares(kinds[1], 3);
+  totals[0] += 1;
+  CHECK(std::ranges::max(totals) - std::ranges::min(totals) == 1);
+}
+
 TEST_CASE("a piece that failed is started elsewhere, and where it failed if there is no other",
           "[work][planner]") {
   PlanKind kind = kind_of(1, 2);
