@@ -42,6 +42,7 @@ nav:
       - Shards: concepts/shards.md
       - Key-value store: concepts/key-value-store.md
       - Sharding work: concepts/sharding-work.md
+      - Calls between copies: concepts/calls.md
       - Allocator: concepts/allocator.md
       - Membership: concepts/membership.md
       - Priorities, labels and addresses: concepts/members.md

@@ -11,6 +11,7 @@
 //       .stop = [&](Piece piece, StopReason) { cache.close(piece.number()); piece.stopped(); },
 //   }).value();
 //   shards.owner("some key").address;   // from any copy, without asking anybody
+//   shards.call("some key", "get", {});  // runs a handler at that owner: see cluster/calls.hpp
 //
 // At most one copy has a piece at a time. Another copy is told to start it only after the previous
 // one has reported `stopped`, or after its lease has ended; before that happens, the previous one
@@ -31,6 +32,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/calls.hpp"
 #include "cluster/op.hpp"
 #include "cluster/registry.hpp"
 #include "cluster/resources.hpp"
@@ -199,6 +201,14 @@ class WorkKind {
   // Declares a new amount of work; pieces beyond a smaller count are stopped.
   Op<Revision> declare(WorkSpec spec, const CallOptions& options = {});
 
+  // Like those of `Work`, but for the owner of the key. They wait until its piece is ready, and
+  // follow it if it moves. A copy that has given the piece up or lost it never answers: a call that
+  // it has begun fails with `fenced`. A piece that moves first finishes its calls, for up to 5 s.
+  Op<Bytes> call(ByteView key, std::string handler, Bytes body = {},
+                 const CallOptions& options = {}) const;
+  OutgoingCall open_call(ByteView key, std::string handler, Bytes body = {},
+                         const CallOptions& options = {}) const;
+
  private:
   friend class Work;
   WorkKind(std::shared_ptr<WorkKeeper>, std::string name);
@@ -239,6 +249,18 @@ class Work {
   // Returns a kind that other copies run, to look up its owners.
   WorkKind kind(const std::string& name) const;
 
+  // Lets all copies call this handler by its name. Fails with `already_exists`, and like the calls
+  // with `unsupported` unless this object is from `Node::open_work`.
+  Result<void> serve(const std::string& name, CallHandler handler);
+  // Runs a handler at the copy with this `WorkMember::name`, which may be this one. The call waits
+  // for a copy that is absent or busy. It fails with `not_found` if the copy lacks the handler,
+  // `unreachable` if the copy was lost during the call, and `overloaded` beside 100,000 open calls
+  // or 1 GiB of their bodies.
+  Op<Bytes> call(std::string member, std::string handler, Bytes body = {},
+                 const CallOptions& options = {}) const;
+  OutgoingCall open_call(std::string member, std::string handler, Bytes body = {},
+                         const CallOptions& options = {}) const;
+
   // Gives up all pieces; others take them over, as many at a time as each kind allows. Completes
   // when none is left here. `timed_out` means that others had no room, or that a piece here did not
   // stop in time (30 seconds by default). The remaining pieces are then told to stop, and go to
@@ -248,6 +270,7 @@ class Work {
   std::vector<WorkMember> members() const;  // As this copy knows them, the oldest first.
 
  private:
+  friend struct WorkAccess;
   explicit Work(std::shared_ptr<WorkKeeper>);
   std::shared_ptr<WorkKeeper> keeper_;
 };

@@ -9,7 +9,7 @@ file(GLOB tools CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
      applications/*.cpp doctor/*.cpp gateway/*.cpp history/*.cpp recovery/*.cpp ../formats/applications/*.cpp)
 list(TRANSFORM features PREPEND cluster_client_)
 cluster_layer(client COLD LINK ${features} cluster_client_advice cluster_lists cluster_transfers NEEDS fmt json
-              SOURCES ${tools} json/calls.cpp json/description.cpp json/error_json.cpp json/table.cpp)
+              SOURCES ${tools} json/calls_by_name.cpp json/description.cpp json/error_json.cpp json/table.cpp)
 
 cluster_layer(client_core COLD LINK cluster_client_steps cluster_lists_core cluster_jobfile cluster_outputs cluster_net
               NEEDS fmt json)

@@ -7,6 +7,7 @@
 #include "base/check.hpp"
 #include "node/node_parts.hpp"
 #include "node/piece_tasks.hpp"
+#include "registry/work/instance.hpp"
 
 namespace cluster {
 namespace {
@@ -62,7 +63,16 @@ Result<Work> Node::open_work(WorkOptions options) {
   }
   // The member's id is not known before the cluster has formed.
   if (options.member.empty()) options.member = to_string(status().endpoint);
-  return Work::open(*impl_->registry, std::move(options));
+  std::shared_ptr<work::CallPort> port;
+  runtime::run_on_node(impl_->outer, [&, &node = *impl_] {
+    if (!node.call_port) {
+      node.call_port = std::make_shared<work::CallPort>(node.outer);
+      if (node.is_closed) node.call_port->close();
+      if (node.master) node.call_port->open(node.master->log());
+    }
+    port = node.call_port;
+  });
+  return WorkAccess::open(*impl_->registry, std::move(options), std::move(port));
 }
 
 WorkHandlers Node::run_as_tasks(std::function<TaskSpec(const Piece&)> task) {

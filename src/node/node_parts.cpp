@@ -164,6 +164,7 @@ Result<void> Node::Impl::open_log(const LogOptions& log) {
   (*started)->on_failed([this](const Error& error) { fail(error); });
   runtime::run_on_node(outer, [&] {
     master = *std::move(started);
+    if (call_port) call_port->open(master->log());
     if (enrolled) enrolled->on_master(own_endpoint(master->endpoint()));
     if (options.gateway) {
       gateway::MasterParts parts = master->parts();
@@ -294,6 +295,7 @@ void Node::Impl::close() {
     // The parent continues to use these.
     inner.reset();
     runtime::leave_to_parent(std::move(agent));
+    runtime::leave_to_parent(std::move(call_port));
     static_cast<void>(state.release());
     static_cast<void>(network.release());
     static_cast<void>(master.release());
@@ -313,6 +315,7 @@ void Node::Impl::close() {
     is_closed = true;
     backend = nullptr;
     if (connection) connection->close();
+    if (call_port) call_port->close();
     look_after_waits();
     alarm.reset();
     socket.reset();

@@ -15,6 +15,7 @@
 #include "node/composition.hpp"
 #include "node/deferred_log.hpp"
 #include "node/master_node.hpp"
+#include "registry/work/calls/port.hpp"
 #include "runtime/host.hpp"
 #include "runtime/inner_host.hpp"
 
@@ -79,7 +80,8 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   bool is_opening = false;  // The log of the new member is being opened on the background thread.
   std::unique_ptr<node::MasterNode> master;
   std::shared_ptr<Agent> agent;
-  bool has_ended_tasks = false;  // Nobody needs the services here any more.
+  std::shared_ptr<work::CallPort> call_port;  // The first `Node::open_work` makes it.
+  bool has_ended_tasks = false;               // Nobody needs the services here any more.
   std::unique_ptr<node::AdminSocket> socket;
   // These three are made by the first `Node::client`.
   std::shared_ptr<Client> client;

@@ -41,6 +41,7 @@ enum class Lane : std::uint8_t {
   enrollment = 10,
   standby = 11,  // An agent's idle connection to a second master, which may become its home.
   uplink = 12,   // A home master carries the sessions of its agents to the leader.
+  calls = 13,    // Copies of a program call each other.
 };
 
 // True for the lanes between members of logs, where small messages overtake large ones.

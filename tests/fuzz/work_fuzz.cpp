@@ -59,11 +59,12 @@ std::string row(char which, const Bytes& value) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (size == 0) return 0;
   ByteView bytes(reinterpret_cast<const char*>(data) + 1, size - 1);
-  switch (data[0] % 5) {
+  switch (data[0] % 6) {
     case 0: run_row(bytes, work::decode_member); break;
     case 1: run_row(bytes, work::decode_spec); break;
     case 2: run_row(bytes, work::decode_table); break;
     case 3: run_row(bytes, work::decode_report); break;
+    case 5: run_row(bytes, work::decode_contact); break;
     default: run_rows(bytes);
   }
   return 0;
@@ -88,5 +89,7 @@ std::vector<std::string> fuzz_corpus() {
                      row(3, work::encode(work::Table{.rows = std::vector<work::Row>(4)})) +
                      row(4, work::encode(work::Report{.seen = Revision(9)})));
   }
+  corpus.push_back('\5' +
+                   std::string(work::encode(work::Contact{work::CopyId(7), NodeId(2)}).view()));
   return corpus;
 }

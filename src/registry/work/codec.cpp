@@ -101,6 +101,20 @@ Result<Member> decode_member(ByteView bytes) {
   });
 }
 
+Bytes encode(const Contact& contact) {
+  ByteWriter out;
+  out.byte(version);
+  out.fixed(contact.copy.value());
+  out.number(contact.node.value());
+  return bytes_of(out);
+}
+
+Result<Contact> decode_contact(ByteView bytes) {
+  return decode<Contact>("the contact of a copy", bytes, [](ByteReader& in) {
+    return Contact{.copy = CopyId(in.fixed()), .node = NodeId(in.number())};
+  });
+}
+
 Bytes encode(const WorkSpec& spec) {
   ByteWriter out;
   out.byte(version);

@@ -12,6 +12,7 @@
 namespace cluster::work {
 
 Bytes encode(const Member&);
+Bytes encode(const Contact&);
 Bytes encode(const WorkSpec&);
 // Says what is wrong with the specification; empty if it is valid.
 std::string problem_of(const WorkSpec&);
@@ -20,6 +21,7 @@ Bytes encode(const Table&);
 Bytes encode(const Report&);
 
 Result<Member> decode_member(ByteView);
+Result<Contact> decode_contact(ByteView);
 Result<WorkSpec> decode_spec(ByteView);
 Result<std::vector<WorkSpec>> decode_provided(ByteView);
 Result<Table> decode_table(ByteView);

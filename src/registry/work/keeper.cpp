@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "registry/key_registry_core.hpp"
+#include "registry/work/calls/exchange.hpp"
 
 namespace cluster::work {
 namespace {
@@ -23,11 +24,12 @@ WorkOptions named(WorkOptions options, std::uint64_t seed) {
 
 }  // namespace
 
-Keeper::Keeper(Registry& registry, WorkOptions options)
+Keeper::Keeper(Registry& registry, WorkOptions options, std::shared_ptr<CallPort> port)
     : registry_(registry::RegistryAccess::alias(registry)),
       host_(registry::RegistryAccess::host(registry)),
       logger_(host_.logger().with_part("work")),
-      options_(named(std::move(options), host_.random_seed())) {}
+      options_(named(std::move(options), host_.random_seed())),
+      exchange_(std::make_shared<Exchange>(host_, std::move(port), options_.member)) {}
 
 void Keeper::begin() {
   auto on_news = [weak = weak_from_this()](Result<registry::Follower::News> news) {
@@ -41,11 +43,13 @@ void Keeper::begin() {
       if (self) self->soon([raw = self.get()] { raw->armed_ = time_never; });
     });
   });
+  begin_calls();
   soon([this] { follower_->begin(); });
 }
 
 void Keeper::end() {
   is_over_ = true;
+  exchange_->end();
   follower_->end();
   host_.post([alarm = alarm_] { alarm->reset(); });
   // If pieces still run here, others get them when the lease expires. If none does, the lease is
@@ -60,6 +64,7 @@ void Keeper::end() {
     }
     self->session_.reset();
     self->lost_.clear();
+    self->drains_.clear();
     self->departures_.clear();
     // The host's functions may hold references to this object.
     self->offers_.clear();
@@ -93,6 +98,7 @@ void Keeper::look() {
   if (retry_at_ <= now) retry_at_ = time_never;
   if (retry_at_ == time_never) join();
   follow_tables(now);
+  end_drains(now);
   end_lost_leases(now);
   look_at_departure();
   write_own_rows();
@@ -133,6 +139,7 @@ void Keeper::note(const registry::Follower::News& news) {
   }
   has_view_ = true;
   if (!news.is_whole && news.events.empty()) return;  // Only time has passed.
+  exchange_->on_routes();
   has_news_ = true;
   has_changed_ = true;
   if (!is_of_tables) return;
@@ -301,6 +308,7 @@ void Keeper::arm() {
   Time next = retry_at_;
   for (const auto& [kind, offer] : offers_) next = std::min(next, offer.holder.deadline());
   for (const Lost& lost : lost_) next = std::min(next, lost.until);
+  for (const Drain& drain : drains_) next = std::min(next, drain.until);
   const bool decides = self_ && view_.coordinator() == self_ && table_writer_.is_free(view_);
   if (decides) next = std::min(next, coordinator_.deadline());
   if (next >= armed_) return;

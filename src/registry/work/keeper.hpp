@@ -30,9 +30,12 @@
 
 namespace cluster::work {
 
+struct Claim;
+class Exchange;
+
 class Keeper : public std::enable_shared_from_this<Keeper> {
  public:
-  Keeper(Registry&, WorkOptions);
+  Keeper(Registry&, WorkOptions, std::shared_ptr<CallPort>);
 
   bool is_forked() const { return host_.is_forked(); }
 
@@ -43,6 +46,7 @@ class Keeper : public std::enable_shared_from_this<Keeper> {
   Op<Revision> declare(const std::string& kind, const WorkSpec&, const CallOptions&);
   Op<void> leave(const CallOptions&);
   void watch(const std::string& kind, std::function<void(const std::vector<PieceOwner>&)>);
+  Exchange& exchange() const { return *exchange_; }
   // Calls `read(const View&, LeaseId self)`.
   template <class Read>
   auto look_up(Read read) const {
@@ -82,6 +86,12 @@ class Keeper : public std::enable_shared_from_this<Keeper> {
     Promise<void> promise;
     std::unique_ptr<registry::Deadline> patience;
   };
+  // A piece that must stop, and whose handlers are still answering calls.
+  struct Drain {
+    std::shared_ptr<Instance> instance;
+    StopReason reason{};
+    Time until;
+  };
   // A lease that this copy could no longer rely on. It may still exist; it can be ended once no
   // piece runs here under it.
   struct Lost {
@@ -114,6 +124,13 @@ class Keeper : public std::enable_shared_from_this<Keeper> {
   void on_word(const std::string& kind, std::uint32_t piece, Revision token, Instance::Word,
                std::string why);
 
+  // Calls, in keeper_calls.cpp.
+  void begin_calls();
+  Result<std::shared_ptr<Instance>> admit(const Claim&) const;
+  void stop_after_calls(const std::shared_ptr<Instance>&, StopReason);
+  void end_drains(Time now);
+  void tell_stop(const std::shared_ptr<Instance>&, StopReason);
+
   // Rows.
   void write_own_rows();
   void coordinate(Time now);
@@ -129,6 +146,7 @@ class Keeper : public std::enable_shared_from_this<Keeper> {
   runtime::Host& host_;
   const Logger logger_;
   const WorkOptions options_;
+  const std::shared_ptr<Exchange> exchange_;
   std::shared_ptr<registry::Follower> follower_;
 
   mutable std::mutex mutex_;
@@ -149,6 +167,7 @@ class Keeper : public std::enable_shared_from_this<Keeper> {
   bool is_joining_ = false;
   std::optional<Registry::Session> session_;
   std::vector<Lost> lost_;
+  std::vector<Drain> drains_;
   bool is_leaving_ = false;
   bool has_given_up_ = false;    // Leaving took too long.
   std::optional<Error> closed_;  // Set when the registry was closed or this copy has left.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "registry/key_registry_core.hpp"
+#include "registry/work/calls/exchange.hpp"
 #include "registry/work/codec.hpp"
 #include "registry/work/keeper.hpp"
 
@@ -147,6 +148,7 @@ void Keeper::on_word(const std::string& kind, std::uint32_t piece, Revision toke
   switch (word) {
     case Instance::Word::ready: offer.holder.on_ready(host_.now(), spec, piece, token); return;
     case Instance::Word::healthy: offer.holder.on_healthy(host_.now(), spec, piece, token); return;
+    case Instance::Word::idle: return;
     case Instance::Word::stopped: offer.holder.on_stopped(piece, token); break;
     case Instance::Word::failed: offer.holder.on_failed(piece, token, std::move(why)); break;
   }
@@ -211,8 +213,7 @@ void Keeper::act(const std::string& kind, Offer& offer, const Holder::Actions& a
       offer.handlers.health(WorkAccess::piece(instance));
       continue;
     }
-    instance->stop(action.reason);
-    if (offer.handlers.stop) offer.handlers.stop(WorkAccess::piece(instance), action.reason);
+    stop_after_calls(instance, action.reason);
   }
 }
 
@@ -271,6 +272,10 @@ void Keeper::write_own_rows() {
   const Member* known = view_.member(self_);
   const Member row = own_row();
   if (!known || *known != row) batch.put(member_key(self_), encode(row), self_);
+  if (const auto copy = exchange_->id(); copy && !known) {
+    const Contact contact{.copy = *copy, .node = registry_->log().self()};
+    batch.put(contact_key(self_), encode(contact), self_);
+  }
   const KindView nothing{};
   for (auto& [name, offer] : offers_) {
     if (!offer.declared) continue;

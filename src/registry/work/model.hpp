@@ -1,6 +1,7 @@
 // The rows by which the copies of a program coordinate their work. They are stored under "work/":
 //
 //   work/member/LEASE        a copy that takes part; goes with its lease, as its reports do
+//   work/contact/LEASE       where that copy takes calls; 1.1.0 ignores this row
 //   work/spec/KIND           how much of a kind there is
 //   work/provided/KIND       the specifications that copies have provided, the newest last
 //   work/table/KIND          the owners of the pieces: written by the coordinator
@@ -31,6 +32,15 @@ struct Member {
   bool is_leaving = false;
 
   friend bool operator==(const Member&, const Member&) = default;
+};
+
+using CopyId = Id<struct CopyTag>;  // Identifies one `Work`, whichever lease it has.
+
+struct Contact {
+  CopyId copy;
+  NodeId node;
+
+  friend bool operator==(const Contact&, const Contact&) = default;
 };
 
 // The owner of a piece. Tokens are revisions of the state from which a decision was made. Each

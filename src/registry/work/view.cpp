@@ -10,6 +10,7 @@ namespace cluster::work {
 namespace {
 
 constexpr ByteView member_part = "member/";
+constexpr ByteView contact_part = "contact/";
 constexpr ByteView spec_part = "spec/";
 constexpr ByteView provided_part = "provided/";
 constexpr ByteView table_part = "table/";
@@ -25,7 +26,7 @@ LeaseId lease_of(ByteView text) {
 
 // Identifies the row that a key refers to.
 struct Place {
-  enum class Of { nothing, member, spec, provided, table, report } of = Of::nothing;
+  enum class Of { nothing, member, contact, spec, provided, table, report } of = Of::nothing;
   LeaseId member;
   std::string kind;
 };
@@ -39,10 +40,12 @@ Place place_of(ByteView key) {
     if (is_it) key.remove_prefix(part.size());
     return is_it;
   };
-  if (take(member_part)) {
+  const auto of_member = [&key](Place::Of what) {
     const LeaseId member = lease_of(key);
-    return member ? Place{Place::Of::member, member, {}} : Place{};
-  }
+    return member ? Place{what, member, {}} : Place{};
+  };
+  if (take(member_part)) return of_member(Place::Of::member);
+  if (take(contact_part)) return of_member(Place::Of::contact);
   if (take(spec_part)) return {Place::Of::spec, {}, std::string(key)};
   if (take(provided_part)) return {Place::Of::provided, {}, std::string(key)};
   if (take(table_part)) return {Place::Of::table, {}, std::string(key)};
@@ -56,6 +59,9 @@ Place place_of(ByteView key) {
 
 std::string member_key(LeaseId member) {
   return key_prefix + std::string(member_part) + hex_of(member.value());
+}
+std::string contact_key(LeaseId member) {
+  return key_prefix + std::string(contact_part) + hex_of(member.value());
 }
 std::string spec_key(const std::string& kind) { return key_prefix + std::string(spec_part) + kind; }
 std::string provided_key(const std::string& kind) {
@@ -93,9 +99,16 @@ void View::put(const KeyValue& row, const Logger& logger) {
     case Place::Of::nothing: break;
     case Place::Of::member: {
       // A member whose row cannot be read still exists, and its pieces are not free.
+      forget_name(place.member);
       MemberRow& member = members_[place.member];
       member.since = row.created;
       take(decode_member(row.value.view()), member.member);
+      by_name_[member.member.name][member.since] = place.member;
+      break;
+    }
+    case Place::Of::contact: {
+      if (!take(decode_contact(row.value.view()), contacts_[place.member]))
+        contacts_.erase(place.member);
       break;
     }
     case Place::Of::spec: {
@@ -126,7 +139,11 @@ void View::put(const KeyValue& row, const Logger& logger) {
 
 void View::erase(const std::string& key) {
   const Place place = place_of(key);
-  if (place.of == Place::Of::member) members_.erase(place.member);
+  if (place.of == Place::Of::member) {
+    forget_name(place.member);
+    members_.erase(place.member);
+  }
+  if (place.of == Place::Of::contact) contacts_.erase(place.member);
   auto kind = kinds_.find(place.kind);
   if (kind == kinds_.end()) return;
   if (place.of == Place::Of::spec) {
@@ -153,6 +170,19 @@ const KindView* View::kind(const std::string& name) const {
 const Member* View::member(LeaseId id) const {
   auto found = members_.find(id);
   return found == members_.end() ? nullptr : &found->second.member;
+}
+
+LeaseId View::member_named(const std::string& name) const {
+  const auto found = by_name_.find(name);
+  return found == by_name_.end() ? LeaseId() : found->second.rbegin()->second;
+}
+
+void View::forget_name(LeaseId id) {
+  const auto row = members_.find(id);
+  if (row == members_.end()) return;
+  const std::string& name = row->second.member.name;
+  by_name_[name].erase(row->second.since);
+  if (by_name_[name].empty()) by_name_.erase(name);
 }
 
 LeaseId View::coordinator() const {

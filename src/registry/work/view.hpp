@@ -14,6 +14,7 @@ namespace cluster::work {
 
 inline constexpr const char* key_prefix = "work/";
 std::string member_key(LeaseId);
+std::string contact_key(LeaseId);
 std::string spec_key(const std::string& kind);
 std::string provided_key(const std::string& kind);
 std::string table_key(const std::string& kind);
@@ -51,8 +52,10 @@ class View {
   Revision upto() const { return upto_; }
   const std::map<LeaseId, MemberRow>& members() const { return members_; }
   const std::map<std::string, KindView>& kinds() const { return kinds_; }
+  const std::map<LeaseId, Contact>& contacts() const { return contacts_; }
   const KindView* kind(const std::string& name) const;
   const Member* member(LeaseId) const;
+  LeaseId member_named(const std::string&) const;  // The one that joined last; 0: there is none.
   // Returns the member that joined first, which makes the decisions; 0 if there are no members.
   LeaseId coordinator() const;
 
@@ -61,8 +64,12 @@ class View {
   WorkStatus status(const std::string& kind) const;
 
  private:
+  void forget_name(LeaseId);
+
   Revision upto_;
   std::map<LeaseId, MemberRow> members_;
+  std::map<std::string, std::map<Revision, LeaseId>> by_name_;  // The revisions are `since`.
+  std::map<LeaseId, Contact> contacts_;
   std::map<std::string, KindView> kinds_;
 };
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "registry/key_registry_core.hpp"
+#include "registry/work/calls/exchange.hpp"
 #include "registry/work/instance.hpp"
 #include "registry/work/keeper.hpp"
 
@@ -114,15 +115,32 @@ Op<Revision> WorkKind::declare(WorkSpec spec, const CallOptions& options) {
   return keeper_->declare(name_, spec, options);
 }
 
+Op<Bytes> WorkKind::call(ByteView key, std::string handler, Bytes body,
+                         const CallOptions& options) const {
+  return keeper_->exchange().call({name_, std::string(key)}, std::move(handler), std::move(body),
+                                  options);
+}
+
+OutgoingCall WorkKind::open_call(ByteView key, std::string handler, Bytes body,
+                                 const CallOptions& options) const {
+  return keeper_->exchange().open_call({name_, std::string(key)}, std::move(handler),
+                                       std::move(body), options);
+}
+
 // Taking part.
 
 Result<Work> Work::open(Registry& registry, WorkOptions options) {
+  return WorkAccess::open(registry, std::move(options), nullptr);
+}
+
+Result<Work> WorkAccess::open(Registry& registry, WorkOptions options,
+                              std::shared_ptr<work::CallPort> port) {
   if (registry::RegistryAccess::host(registry).is_forked()) return runtime::forked_error();
   const KeyLimits limits;
   if (options.ttl < limits.lease_ttl_min || options.ttl > limits.lease_ttl_max) {
     return Error{Errc::invalid_argument, "`ttl` must be from 100 ms to a year"};
   }
-  auto keeper = std::make_shared<WorkKeeper>(registry, std::move(options));
+  auto keeper = std::make_shared<WorkKeeper>(registry, std::move(options), std::move(port));
   keeper->begin();
   return Work(std::move(keeper));
 }
@@ -150,6 +168,22 @@ Result<WorkKind> Work::provide(const std::string& kind, WorkSpec spec, WorkHandl
 }
 
 WorkKind Work::kind(const std::string& name) const { return WorkKind(keeper_, name); }
+
+Result<void> Work::serve(const std::string& name, CallHandler handler) {
+  return keeper_->exchange().serve(name, std::move(handler));
+}
+
+Op<Bytes> Work::call(std::string member, std::string handler, Bytes body,
+                     const CallOptions& options) const {
+  return keeper_->exchange().call({.name = std::move(member)}, std::move(handler), std::move(body),
+                                  options);
+}
+
+OutgoingCall Work::open_call(std::string member, std::string handler, Bytes body,
+                             const CallOptions& options) const {
+  return keeper_->exchange().open_call({.name = std::move(member)}, std::move(handler),
+                                       std::move(body), options);
+}
 
 Op<void> Work::leave(const CallOptions& options) {
   if (keeper_->is_forked()) return Op<void>::ready(runtime::forked_error());

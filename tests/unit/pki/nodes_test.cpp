@@ -227,7 +227,37 @@ TEST_CASE("revocation ends the connections of users, agents and masters on every
   CHECK(site.login("alice").identity().id != alice.identity().id);
 }
 
-TEST_CASE("a follower forwards the renewals of agents, and nobody else can", "[pki][nodes]") {
+TEST_CASE("copies call each other with their certificates, and only members may", "[pki][nodes]") {
+  Site site;
+  Machine& first = site.create();
+  Machine& second = site.join(IdentityKind::master);
+  Work callee = value_of(first.node->open_work({.member = "first", .ttl = 10s}));
+  const Work caller = value_of(second.node->open_work({.member = "second", .ttl = 10s}));
+  value_of(callee.serve("count", [](IncomingCall call) -> Op<Bytes> {
+    std::size_t size = call.body().size();
+    while (const auto part = (co_await call.read()).value()) size += part->size();
+    co_return Bytes(call.caller() + " " + std::to_string(size));
+  }));
+  const Bytes megabyte(std::string(1'000'000, 'm'));
+
+  OutgoingCall upload = caller.open_call("first", "count", megabyte);
+  for (int i = 0; i < 20; ++i) value_of(upload.write(megabyte));
+  CHECK(value_of(upload.response()).view() == "second 21000000");
+
+  for (const std::string& folder :
+       {site.login("alice").folder(), site.join(IdentityKind::agent).folder()}) {
+    Sessions stranger(folder);
+    stranger.open(first.options.listen, Lane::calls);
+    CHECK(becomes([&] { return stranger.closed == 1; }));
+  }
+
+  CHECK(value_of(caller.call("first", "count")).view() == "second 0");
+  value_of(site.admin().master_api().change_members({.remove = {NodeId(2)}}));
+  CHECK(becomes([&] { return !caller.call("first", "count", {}, {.timeout = 1s}).get(); }));
+}
+
+TEST_CASE("a follower forwards the renewals of those who miss the leader, and nobody else can",
+          "[pki][nodes]") {
   Site site;
   const Endpoint leader = site.create().options.listen;
   const Endpoint follower = site.join(IdentityKind::master).options.listen;
