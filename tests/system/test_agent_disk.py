@@ -112,7 +112,9 @@ class AgentDiskTest(ClusterTest):
         self.start_agent()
         done = self.cluster.submit('shell = "seq 1000"')
         self.cluster("wait", done, check=True)
-        once = self.cluster.submit(f'at_most_once = true\nshell = "echo ran >> {self.cluster.base}/once; sleep 600"')
+        # Its agent may get no time to store that it runs.
+        once = self.cluster.submit(f'at_most_once = true\nshell = "[ -e {self.cluster.base}/once ] || kill -STOP {self.agent.pid}; '
+                                   f'echo ran >> {self.cluster.base}/once; sleep 600"')
         until(lambda: self.runs("once"), 30, "the task has started")
 
         self.cut_power(disk)

@@ -34,6 +34,7 @@
 #include "base/files/record_fields.hpp"
 #include "base/files/worker.hpp"
 #include "base/task/check_label.hpp"
+#include "base/task/once_label.hpp"
 #include "base/task/registry_secret.hpp"
 #include "base/task/task_ports.hpp"
 
@@ -283,7 +284,7 @@ void ProcessLauncher::run_order(const TaskKey& key, Run& run, const Request& req
   int code = write_check_address(spec, directory);
   if (code == 0) code = write_orders(directory, order);
   // Whatever the disk loses, the next agent finds this order, and knows that the task may have run.
-  if (code == 0 && spec.settings.at_most_once) code = sync_order(directory);
+  if (code == 0 && spec.labels.contains(once_label)) code = sync_order(directory);
   if (code != 0) {
     return fail(key, run, "disk", "cannot write " + directory + ": " + std::strerror(code));
   }

@@ -18,6 +18,7 @@
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
 #include "api/wire/spec_codec.hpp"
+#include "base/task/once_label.hpp"
 
 namespace cluster::agentlib {
 
@@ -111,7 +112,7 @@ void ProcessLauncher::recover(const TaskRow& row) {
   bool may_have_run =
       row.status.state == TaskState::running && row.status.reason != reason_restarting;
   if (auto spec = wire::decode_task_spec(row.spec.view())) {
-    if (order && spec->settings.at_most_once) may_have_run = true;
+    if (order && spec->labels.contains(once_label)) may_have_run = true;
     const auto& network = options_.files.modules.network;
     if (order && network) network->guard_earlier_task(options_.directory, row.key, *spec, *order);
     run.yields_memory = limits_of(*spec).yields_memory();

@@ -14,6 +14,7 @@
 #include "base/check.hpp"
 #include "base/task/check_label.hpp"
 #include "base/task/extra_ports.hpp"
+#include "base/task/once_label.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_needs.hpp"
 #include "base/task/task_ports.hpp"
@@ -160,6 +161,7 @@ TaskSpec task_of(const JobSpec& job, const JobRef& ref) {
   task.labels = {{"job", job.id.value()}, {"stage", stage.name}};
   const TaskClass task_class = importance_of_running(job, ref.stage).task_class;
   if (task_class != TaskClass::production) task.labels[task_class_label] = word_of(task_class);
+  if (stage.settings.at_most_once) task.labels[once_label] = "true";
   task.job = ref;
   task.job_role = role_of(job);
   if (task.job_role.empty()) task.job_role.push_back('*');
