@@ -1,10 +1,10 @@
 // How the process launcher starts a task: sandbox, preparation, order, supervisor.
 #include <fcntl.h>
 #include <unistd.h>
-#include <algorithm>
-#include <cstring>
 
+#include <algorithm>
 #include <cerrno>
+#include <cstring>
 #include <filesystem>
 #include <utility>
 

@@ -1,5 +1,5 @@
-// What a keeper does for calls: it finds their routes, admits those for its pieces, and lets them
-// end before a piece stops.
+// A keeper finds the routes of calls, admits those for its pieces, and lets them end before a piece
+// stops.
 #include <algorithm>
 #include <chrono>
 #include <utility>

@@ -19,7 +19,7 @@
 
 namespace cluster::work {
 
-// What the keeper knows.
+// The keeper answers these questions for the exchange.
 struct Roster {
   Caller::FindRoute find_route;               // Node thread.
   std::function<std::set<CopyId>()> present;  // Node thread.

@@ -1,4 +1,4 @@
-// What the two ends of a session of calls send each other. See docs/PROTOCOL.md, "Calls between
+// The two ends of a session of calls exchange these messages. See docs/PROTOCOL.md, "Calls between
 // copies". Pure.
 #pragma once
 
@@ -48,8 +48,7 @@ struct Frame {
   friend bool operator==(const Frame&, const Frame&) = default;
 };
 
-// What a caller believes about the receiver: it has this key's piece, with this token or a later
-// one.
+// The caller believes that the receiver has this key's piece, with this token or a later one.
 struct Claim {
   std::string kind;
   std::string key;
