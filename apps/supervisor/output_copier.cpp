@@ -9,6 +9,7 @@
 #include <cerrno>
 
 #include "agentlib/process/output_parts.hpp"
+#include "base/files/owned_file.hpp"
 
 using namespace cluster::agentlib;
 
@@ -118,10 +119,8 @@ void OutputCopier::finish() {
 // The task's end is recorded next. After a power cut, a shorter log would look complete.
 void OutputCopier::sync() const {
   const auto sync_file = [](const std::string& path) {
-    const int file = ::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-    if (file < 0) return;
-    ::fdatasync(file);
-    ::close(file);
+    const OwnedFile file(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    if (file) ::fdatasync(file.get());
   };
   if (begin_ > 0) {
     for (const OutputPart& part : list_output_parts(sandbox_, name_)) sync_file(part.path);
