@@ -201,9 +201,11 @@ bool Member::waits_for_reader() const {
   return (output_ && output_->is_held()) || (error_ && error_->is_held());
 }
 
-void Member::finish() {
+int Member::finish() {
   if (container_) container_->disconnect();
+  int refusal = 0;
   for (auto* output : {&output_, &error_}) {
-    if (*output) (*output)->finish();
+    if (const int error = *output ? (*output)->finish() : 0) refusal = error;
   }
+  return refusal;
 }

@@ -67,7 +67,7 @@ class Member {
   bool waits_for_reader() const;  // True: call `copy_output` again soon, also without an event.
   // Call it after everything that the program has started is dead: copies the rest of its output
   // and disconnects its network.
-  void finish();
+  int finish();  // Returns 0, or the errno with which the disk has refused a log.
 
  private:
   pid_t start_process(int report, SharedSpaces& shared, std::string& problem);

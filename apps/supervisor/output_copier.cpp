@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <vector>
 
 #include "agentlib/process/output_parts.hpp"
 #include "base/files/owned_file.hpp"
@@ -104,28 +105,31 @@ bool OutputCopier::copy() {
   return false;
 }
 
-void OutputCopier::finish() {
+int OutputCopier::finish() {
   while (copy()) {
   }
   struct stat info {};
-  if (file_ < 0 || ::fstat(file_, &info) != 0) return;
+  if (file_ < 0) return 0;
+  if (::fstat(file_, &info) != 0) return errno;
   if (info.st_size < length_) {
     [[maybe_unused]] int ignored = ::ftruncate(file_, length_);
   }
   restore_removed_output(file_, sandbox_ + "/" + name_);
-  if (begin_ > 0 || info.st_size > 0) sync();
+  return begin_ > 0 || info.st_size > 0 ? sync() : 0;
 }
 
 // The task's end is recorded next. After a power cut, a shorter log would look complete.
-void OutputCopier::sync() const {
-  const auto sync_file = [](const std::string& path) {
-    const OwnedFile file(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-    if (file) ::fdatasync(file.get());
-  };
+int OutputCopier::sync() const {
+  std::vector<std::string> paths{sandbox_ + "/" + name_};
   if (begin_ > 0) {
-    for (const OutputPart& part : list_output_parts(sandbox_, name_)) sync_file(part.path);
+    for (const OutputPart& part : list_output_parts(sandbox_, name_)) paths.push_back(part.path);
   }
-  sync_file(sandbox_ + "/" + name_);
+  for (const std::string& path : paths) {
+    const OwnedFile file(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    // Other errors mean that the task has removed or replaced the file.
+    if ((!file || ::fdatasync(file.get()) != 0) && (errno == EIO || errno == EROFS)) return errno;
+  }
+  return 0;
 }
 
 void OutputCopier::write(const char* data, std::size_t size) {

@@ -37,11 +37,12 @@ class OutputCopier {
   // Copies available output, at most one buffer. Returns false if there was none.
   bool copy();
   // Copies the rest, and makes all of it durable. Call it after the last writer has died.
-  void finish();
+  // Returns 0, or the errno with which the disk has refused the log.
+  int finish();
 
  private:
   void write(const char* data, std::size_t size);
-  void sync() const;
+  int sync() const;
   void skip_gap();
   int open_file();
   void begin_next_file();

@@ -165,7 +165,13 @@ int Supervisor::supervise() {
   }
   kill_strays();
   guard_.leave();
-  for (Member& member : members_) member.finish();
+  for (Member& member : members_) {
+    const int error = member.finish();
+    if (error == 0 || !result_->reason.empty() || result_->kind == ExitRecord::Kind::launch_failed)
+      continue;
+    result_->reason = "agent_disk";
+    result_->message = std::string("its log could not be stored: ") + std::strerror(error);
+  }
   shared_.disconnect();
   if (result_->kind != ExitRecord::Kind::launch_failed) {
     result_->oom_kills = count_oom_kills(order_.oom_file);

@@ -1,5 +1,7 @@
 """An agent on a disk that fills up runs its tasks once and recovers. Outputs survive a loss of power."""
 import os
+import pathlib
+import shutil
 import subprocess
 
 from harness import PROGRAM, ClusterTest, kill_all, processes_of, until
@@ -96,6 +98,22 @@ class AgentDiskTest(ClusterTest):
 
             self.assertEqual(self.cluster("result", job, "count").stdout.strip(), str(10 * count))
             self.assertNotIn(f"{job}.make.0.2", [task["id"] for task in self.cluster.tasks(job)])
+
+    def test_a_task_whose_log_the_disk_refuses_fails(self) -> None:
+        disk = LoopDisk(self, self.cluster.base + "/failing")
+        self.addCleanup(command, "umount", "--lazy", disk.path)
+        self.start_agent()
+        gate = self.cluster.base + "/gate"
+        job = self.cluster.submit(f'attempts = 1\nshell = "echo result; until [ -e {gate} ]; do sleep 0.1; done"')
+        until(lambda: "result" in self.cluster("logs", job).stdout, 30, "the task has written")
+
+        log, = pathlib.Path(self.disk).glob("agent/tasks/**/stdout")
+        command("mount", "--bind", shutil.copy(log, disk.path), str(log))
+        disk.power_off()
+        os.mkdir(gate)
+
+        until(lambda: self.cluster.job(job)["state"] == "failed", 30, "its job has failed")
+        self.assertIn("its log could not be stored", self.cluster("tasks", job, "--json").stdout)
 
     def cut_power(self, disk: LoopDisk) -> None:
         """Only the disk loses its power, so the machine keeps its boot id."""
