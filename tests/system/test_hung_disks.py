@@ -12,7 +12,7 @@ from namespaces import command, run_in_namespaces
 class DiskTest(ClusterTest):
     up = ("--masters", "1", "--agents", "0", "--insecure")
 
-    def start_agent(self, directory: str) -> None:
+    def start_agent(self, directory: str, *options: str) -> None:
         """The agent's log is on the same disk as its directory."""
 
         def connected() -> set[str]:
@@ -22,8 +22,8 @@ class DiskTest(ClusterTest):
         masters = ",".join(master["endpoint"] for master in self.cluster.json("masters"))
         self.addCleanup(lambda: kill_all(processes_of(directory)))
         with open(f"{directory}.log", "ab") as log:
-            self.stop_later(subprocess.Popen([PROGRAM, "agent", "--masters", masters, "--dir", directory, "--insecure"],
-                                             stdout=log, stderr=log))
+            self.stop_later(subprocess.Popen([PROGRAM, "agent", "--masters", masters, "--dir", directory, "--insecure",
+                                              *options], stdout=log, stderr=log))
         until(lambda: connected() - before, 30, "the agent is registered")
 
     def mount(self, path: str) -> LoopDisk:
@@ -75,6 +75,22 @@ class FrozenDiskTest(DiskTest):
         self.await_event("agent_disk_recovered", 30)
         self.assertNotIn("stalled", self.cluster("doctor").stdout)
         self.assertEqual((base / "runs").read_text(), "ran\n")
+
+
+class FencedDiskTest(DiskTest):
+    def test_a_fenced_writer_is_not_ready_while_the_disk_hangs(self) -> None:
+        disk = self.mount(self.cluster.base + "/fenced")
+        self.start_agent(disk.path + "/agent", "--fence-after", "10m")
+        service = pathlib.Path(self.cluster.base, "db.toml")
+        service.write_text('name = "db"\nkind = "service"\nshell = "exec sleep 600"\nvolumes = ["data:data"]\n')
+        self.cluster("deploy", str(service), "--wait", check=True)
+
+        def ready() -> int:
+            return self.cluster.json("services")[0]["ready"]
+
+        with disk.frozen():
+            until(lambda: ready() == 0, 60, "the writer is not ready")
+        until(lambda: ready() == 1, 30, "it is ready again, because its lease has lasted")
 
 
 class FailedDiskTest(DiskTest):

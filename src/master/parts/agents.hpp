@@ -117,6 +117,8 @@ class Agents {
     bool is_expected = false;  // It was registered when this term began, and has not come yet.
     bool losing = false;       // A LoseAgent command is in progress.
     AgentHealth health;
+    // The last reports of the tasks that count as not ready until its disk works.
+    std::map<TaskKey, TaskStatus> unready_for_disk;
     AgentProcess process;
     AgentClock clock;
     std::optional<Shared<wire::LoadReport>> load;   // None: it has never reported any.
@@ -161,7 +163,7 @@ class Agents {
   void on_outdated(Timestamp, const AgentId&);
 
   // agents_disks.cpp
-  void check_disk(Timestamp, const AgentId&, const Agent&, Effects&);
+  void check_disk(Timestamp, const AgentId&, Agent&, Effects&);
 
   // agents_fencing.cpp
   void forget_leases(Time now);

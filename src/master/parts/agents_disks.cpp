@@ -1,6 +1,9 @@
 // Agents that answer, but whose disk hangs or has failed: they can neither start a task nor report
 // its end.
 #include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
 
 #include "master/parts/absent_tasks.hpp"
 #include "master/parts/agents.hpp"
@@ -24,15 +27,39 @@ bool is_sole_writer(const ClusterState& state, const TaskRecord& task) {
          std::ranges::any_of(job->spec.stages[task.job->stage].settings.volumes, is_exclusive);
 }
 
+// The agent cannot store its lease, so the fence stops these tasks, and nobody can report that.
+void mark_writers_unready(Timestamp at, const Parts& parts, const AgentId& agent,
+                          const std::string& why, std::map<TaskKey, TaskStatus>& reported) {
+  const TasksOfAgent* its = parts.state.tasks_of(agent);
+  if (its == nullptr) return;
+  for (const TaskKey& key : its->keys) {
+    const TaskRecord& task = *parts.state.find(key);
+    if (!is_sole_writer(parts.state, task)) continue;
+    TaskStatus status = parts.tasks.status_of(task);
+    if (status.state != TaskState::running || status.ready == false) continue;
+    reported.insert_or_assign(key, status);
+    status.ready = false;
+    status.message = why;
+    parts.tasks.amend_status(at, key, std::move(status));
+  }
+}
+
 }  // namespace
 
 // The agent may have started a task without being able to say so, or may start it from its
 // checkpoint later. So a task is given up only if it does no harm beside its replacement.
-void Agents::check_disk(Timestamp at, const AgentId& id, const Agent& link, Effects& effects) {
+void Agents::check_disk(Timestamp at, const AgentId& id, Agent& link, Effects& effects) {
   if (!link.reconciled) return;
   const wire::AgentProblem* fault = link.health.disk_fault();
   events_.on_disk(id, at.wall, fault);
-  if (fault == nullptr) return;
+  if (fault == nullptr) {
+    for (auto& [key, reported] : std::exchange(link.unready_for_disk, {}))
+      parts_.tasks.amend_status(at, key, std::move(reported));
+    return;
+  }
+  const AgentRecord* record = parts_.state.find(id);
+  if (record != nullptr && record->fence_after > Duration::zero())
+    mark_writers_unready(at, parts_, id, fault->message, link.unready_for_disk);
   const auto is_lost = [&](const TaskRecord& task) {
     if (is_sole_writer(parts_.state, task)) return false;
     if (task.kill_requested) return true;

@@ -285,6 +285,14 @@ void Tasks::on_progress(Timestamp at, LivingTask& task, TaskStatus status, Effec
   if (status.sequence > 0) parts_.frameworks.queue_update(key, std::move(status), effects);
 }
 
+void Tasks::amend_status(Timestamp at, const TaskKey& key, TaskStatus status) {
+  LivingTask* task = find_alive(key);
+  if (task == nullptr || !task->latest || task->latest->sequence != status.sequence) return;
+  task->latest = status;
+  parts_.activity.on_report(at, key, status);
+  if (parts_.options.on_report) parts_.options.on_report(key, status);
+}
+
 void Tasks::add_step(LivingTask& task, const TaskStatus& status) const {
   if (!task.steps.empty() && task.steps.back().state == status.state) return;
   if (task.steps.size() >= parts_.options.limits.task_steps_max) {

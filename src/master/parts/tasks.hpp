@@ -28,6 +28,8 @@ class Tasks {
 
   // Handles an agent's report about a task, as an update or during registration.
   void on_update(Timestamp, const AgentId&, const FrameworkId&, const TaskStatus&, Effects&);
+  // Replaces the task's latest report with a changed copy, unless a newer one has arrived.
+  void amend_status(Timestamp, const TaskKey&, TaskStatus);
 
   // Processes the tasks that an agent reports when it registers, and sends it those that it lacks.
   void reconcile(Timestamp, const AgentId&, std::vector<wire::AgentTask> reported, Effects&);
