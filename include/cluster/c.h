@@ -4,7 +4,7 @@
  *   cluster_queue_open(NULL, &queue);
  *   cluster_runtime_options how = CLUSTER_RUNTIME_OPTIONS_INIT;
  *   how.queue = queue;
- *   how.insecure = 1;
+ *   how.secret = getenv("CLUSTER_SECRET");
  *   cluster_runtime* runtime;
  *   if (cluster_runtime_open(&how, &runtime) != 0) puts(cluster_error_text());
  *   ...
@@ -54,7 +54,7 @@ extern "C" {
 #endif
 
 /* Grows by one with each addition. A binding compares it with the version that it was made for. */
-#define CLUSTER_ABI_VERSION 9
+#define CLUSTER_ABI_VERSION 10
 CLUSTER_API uint32_t cluster_abi_version(void);
 
 /* ---- Errors: the codes of cluster::Errc; never renumbered ---- */
@@ -164,6 +164,8 @@ enum {
   CLUSTER_EVENT_PIECE_HEALTH = 66, /* items: one cluster_piece. Respond with _HEALTHY or _FAILED */
   CLUSTER_EVENT_OWNERS = 67,       /* items: cluster_piece_owner; a: the number of pieces */
   CLUSTER_EVENT_COPIES = 68,       /* items: cluster_work_copy, the oldest first */
+  CLUSTER_EVENT_CALL = 69,         /* items: one cluster_incoming_call; a: its id */
+  CLUSTER_EVENT_CALL_CANCELLED = 70, /* a: the incoming call for whose response nobody waits */
 
   CLUSTER_EVENT_SUBSCRIBED = 80, /* items: the framework's id, text; flags: CLUSTER_FLAG_RESUMED */
   CLUSTER_EVENT_DISCONNECTED = 81, /* error and its text: all offers are void */
@@ -287,12 +289,18 @@ typedef struct cluster_runtime_options {
    * this tag, and takes those of cluster_runtime_accept. */
   uint64_t dial_tag;
   int64_t dial_timeout_ms; /* 0: three seconds. */
+  /* Instead of files: mutual TLS among all that have this secret; see cluster/secret.hpp. A node
+   * takes its secret in cluster_enrollment instead, on a `managed` runtime. */
+  const char* secret;
 } cluster_runtime_options;
 #define CLUSTER_RUNTIME_OPTIONS_INIT \
-  { sizeof(cluster_runtime_options), NULL, NULL, NULL, NULL, 0, NULL, 0, 0, 0, 0, 0, 0, 0 }
+  { sizeof(cluster_runtime_options), NULL, NULL, NULL, NULL, 0, NULL, 0, 0, 0, 0, 0, 0, 0, NULL }
 
 CLUSTER_API int32_t cluster_runtime_open(const cluster_runtime_options*, cluster_runtime** out);
 CLUSTER_API void cluster_runtime_close(cluster_runtime*);
+
+/* Makes a random secret for a runtime or an enrollment. Free `out` with cluster_text_free. */
+CLUSTER_API int32_t cluster_make_secret(char** out);
 
 /* Stores a user's credentials in the directory, or brings them up to date. Call it at each start;
  * after the first, `token` may be NULL. It blocks while it asks the masters, and fails like
@@ -979,13 +987,13 @@ CLUSTER_API int32_t cluster_fence_write(cluster_registry*, cluster_slice name, u
 
 /* ---- A node: copies of a program that form a cluster; see cluster/node.hpp ----
  *
+ *   cluster_enrollment enrollment = CLUSTER_ENROLLMENT_INIT;
+ *   enrollment.secret = getenv("CLUSTER_SECRET");
+ *   enrollment.peers = "10.0.0.1:7400,10.0.0.2:7400,10.0.0.3:7400";
  *   cluster_node_options how = CLUSTER_NODE_OPTIONS_INIT;
  *   how.directory = "data";
- *   how.listen = "10.0.0.1:7400";
- *   how.founders = 3;
- *   how.discovery = "10.0.0.1:7400,10.0.0.2:7400,10.0.0.3:7400";
- *   how.secret = secret;
- *   cluster_node_open(runtime, &how, &node);
+ *   how.enrollment = &enrollment;
+ *   cluster_node_open(runtime, &how, &node);                       // The runtime is `managed`.
  *   cluster_registry* registry = cluster_node_registry(node);
  *
  * Endpoints are text here: "10.0.0.1:7400" or "[::1]:7400"; lists are separated by commas. */
@@ -1037,7 +1045,7 @@ typedef struct cluster_web_options {
   }
 
 /* Creates or joins a cluster that has its own CA: see cluster/enrollment.hpp. Set one of `create`,
- * `token` and `adopt`. The runtime must be `managed`. */
+ * `token`, `adopt` and `secret`. The runtime must be `managed`, and serves this one node. */
 typedef struct cluster_enrollment {
   size_t size;
   int32_t create; /* 1: creates a CA and a cluster of one master that enforces permissions. */
@@ -1049,10 +1057,24 @@ typedef struct cluster_enrollment {
   size_t host_count;
   const char* secrets_key_file;    /* For `create` and `adopt`: the secrets key to copy. */
   int64_t certificate_lifetime_ms; /* For `create`. 0: 90 days. */
-  int64_t timeout_ms;              /* How long cluster_node_open may wait to join. 0: 8 seconds. */
+  /* How long cluster_node_open may wait to join. 0: 8 seconds, or 10 minutes with a `secret`. */
+  int64_t timeout_ms;
+  /* Founds a cluster with the `peers` that have this secret, or joins theirs. The first `voters`
+   * copies become members, and further ones only work. */
+  const char* secret;
+  const char* peers;   /* The same for all copies, written like cluster_node_options.discovery. */
+  cluster_slice space; /* The namespace of the copies that only work. The leader's value counts. */
+  uint64_t cancel_tag; /* If not 0, cluster_enrollment_cancel can end the wait for the `peers`. */
 } cluster_enrollment;
-#define CLUSTER_ENROLLMENT_INIT \
-  { sizeof(cluster_enrollment), 0, 0, NULL, NULL, NULL, NULL, 0, NULL, 0, 0 }
+#define CLUSTER_ENROLLMENT_INIT                                                          \
+  {                                                                                      \
+    sizeof(cluster_enrollment), 0, 0, NULL, NULL, NULL, NULL, 0, NULL, 0, 0, NULL, NULL, \
+        {NULL, 0}, 0                                                                     \
+  }
+
+/* Ends the cluster_node_open that has this `cancel_tag` with CLUSTER_E_CANCELLED, unless it
+ * completes first. It also ends one that has not begun yet, so use each tag only once. */
+CLUSTER_API void cluster_enrollment_cancel(cluster_runtime*, uint64_t cancel_tag);
 
 typedef struct cluster_node_options {
   size_t size;
@@ -1127,13 +1149,15 @@ typedef struct cluster_node_status {
   const char* agent_problem; /* Why it is not registered with a master, or "". */
 } cluster_node_status;
 
-/* Returns without waiting for others: calls of the node's registry wait until there is a leader. */
+/* The first open with an enrollment's `token` or `secret` blocks until the cluster has admitted the
+ * node. Any other returns at once: calls of the node's registry wait until there is a leader. */
 CLUSTER_API int32_t cluster_node_open(cluster_runtime*, const cluster_node_options*,
                                       cluster_node** out);
 /* Stops the node temporarily: it stays a member, and its tasks keep running. First close everything
  * that uses its registry (watches, locks, work). */
 CLUSTER_API void cluster_node_close(cluster_node*);
-/* Belongs to the node: do not close it. NULL: the node is not a member. */
+/* Belongs to the node: do not close it. At a copy that only works it is a client, without a log.
+ * NULL: the node is only an agent. */
 CLUSTER_API cluster_registry* cluster_node_registry(cluster_node*);
 /* Yield CLUSTER_EVENT_NODE, the first immediately, the second once the node serves. After
  * CLUSTER_E_TIMED_OUT the text says why it does not; `timeout_ms` 0 is a minute. */
@@ -1247,10 +1271,13 @@ typedef struct cluster_work_options {
   const cluster_pair* attributes; /* Names and values, such as "rack". */
   size_t attribute_count;
   const char* capacity; /* "cpus:4", for pieces that need resources. */
-  int64_t ttl_ms;       /* How long others wait if this copy disappears without notice; 0: 800. */
+  int64_t ttl_ms;       /* How long others wait if this copy disappears without notice; 0: 3,000. */
+  /* A piece goes only to a copy whose version is at least that of its earlier owners. */
+  uint32_t version;
+  uint32_t reserved;
 } cluster_work_options;
 #define CLUSTER_WORK_OPTIONS_INIT \
-  { sizeof(cluster_work_options), {NULL, 0}, NULL, NULL, NULL, 0, NULL, 0 }
+  { sizeof(cluster_work_options), {NULL, 0}, NULL, NULL, NULL, 0, NULL, 0, 0, 0 }
 
 /* How much of a kind there is, and where it may run. 0 and NULL select the defaults. */
 typedef struct cluster_work_spec {
@@ -1292,9 +1319,13 @@ typedef struct cluster_piece {
   const char* former; /* The address of the previous owner, or "". */
 } cluster_piece;
 
-/* Joins the distribution. The registry must outlive it. */
+/* Joins the distribution, without calls between copies. The registry must outlive it. */
 CLUSTER_API int32_t cluster_work_open(cluster_registry*, const cluster_work_options*,
                                       cluster_work** out);
+/* Joins the distribution, with calls between copies. Close it before the node. Without a `member`
+ * the name is the node's address, and without a `space` that of its enrollment is used. */
+CLUSTER_API int32_t cluster_node_open_work(cluster_node*, const cluster_work_options*,
+                                           cluster_work** out);
 /* The pieces of this copy go to others once its lease has ended: call cluster_work_leave first. */
 CLUSTER_API void cluster_work_close(cluster_work*);
 /* Offers to run pieces of a kind. Each arrives as CLUSTER_EVENT_PIECE_START with `tag`, and later
@@ -1354,7 +1385,8 @@ CLUSTER_API int32_t cluster_work_owner_of(cluster_work*, const char* kind, uint3
 /* Yields CLUSTER_EVENT_OWNERS with all pieces, once they are known, and then with those that
  * changed. The list is empty if only the number of pieces has shrunk. */
 CLUSTER_API int32_t cluster_work_watch(cluster_work*, const char* kind, uint64_t tag);
-/* Yields CLUSTER_EVENT_COPIES. */
+/* Yields CLUSTER_EVENT_COPIES. Its `handle` points to the copies' versions, one uint32_t for each
+ * item. The array belongs to the event, as the items do. */
 CLUSTER_API int32_t cluster_work_copies(cluster_work*, uint64_t tag);
 
 typedef struct cluster_work_status {
@@ -1372,6 +1404,80 @@ CLUSTER_API int32_t cluster_work_read_status(cluster_work*, const char* kind,
                                              cluster_work_status* status);
 /* Gives up all pieces in an orderly way. Yields CLUSTER_EVENT_DONE when none is left here. */
 CLUSTER_API int32_t cluster_work_leave(cluster_work*, const cluster_call*, uint64_t tag);
+
+/* ---- Calls between copies; see cluster/calls.hpp ----
+ *
+ *   cluster_work_serve(work, "greet", 1);        // Respond to each CLUSTER_EVENT_CALL with tag 1.
+ *
+ *   cluster_request request = CLUSTER_REQUEST_INIT;
+ *   request.member = "10.0.0.7:7400";
+ *   request.handler = "greet";
+ *   request.body = (cluster_slice){"Ada", 3};
+ *   cluster_work_call(work, &request, 2);
+ *
+ * They need a work of cluster_node_open_work; others give CLUSTER_E_UNSUPPORTED. A handler runs at
+ * most once for each call. After an error with CLUSTER_NOT_APPLIED it never ran and never will.
+ * Incoming and opened calls have ids, which are never 0 and never used again by their work. */
+
+/* Set either `member`, or `kind` and `key`. */
+typedef struct cluster_request {
+  size_t size;
+  const char* member; /* Calls the copy with this name, which may be this one. */
+  const char* kind;   /* Calls the owner of the piece of `key`, and follows it if it moves. */
+  cluster_slice key;
+  const char* handler;
+  cluster_slice body; /* Up to 256 MiB, like the response. */
+  int64_t timeout_ms; /* For the whole call. 0: 30 seconds, or none for cluster_work_open_call. */
+} cluster_request;
+#define CLUSTER_REQUEST_INIT \
+  { sizeof(cluster_request), NULL, NULL, {NULL, 0}, NULL, {NULL, 0}, 0 }
+
+typedef struct cluster_incoming_call {
+  uint64_t id;
+  cluster_slice body;
+  const char* caller; /* The name of the calling copy. */
+  /* In a call to an owner: the key, its piece, and the piece's token. Otherwise empty and 0. */
+  cluster_slice key;
+  uint64_t token;
+  uint32_t piece;
+  uint32_t reserved;
+  int64_t timeout_ms; /* The time that was left when the call arrived; 0: no limit. */
+} cluster_incoming_call;
+
+/* Lets all copies call `handler`. Each call arrives as CLUSTER_EVENT_CALL with `tag`. If the caller
+ * cancels, times out or disappears, or this copy loses the piece, CLUSTER_EVENT_CALL_CANCELLED
+ * follows with `tag`; it may cross your response. */
+CLUSTER_API int32_t cluster_work_serve(cluster_work*, const char* handler, uint64_t tag);
+/* End each incoming call with one of these, also a cancelled one: until then it counts against the
+ * limits of its caller. Repetitions have no effect. The caller gets `error` with CLUSTER_MAYBE. */
+CLUSTER_API int32_t cluster_work_respond(cluster_work*, uint64_t call, cluster_slice response);
+CLUSTER_API int32_t cluster_work_fail(cluster_work*, uint64_t call, int32_t error, const char* why);
+
+/* Yields CLUSTER_EVENT_DONE, whose items are the bytes of the response. */
+CLUSTER_API int32_t cluster_work_call(cluster_work*, const cluster_request*, uint64_t tag);
+/* Ends the calls of cluster_work_call that have this tag with CLUSTER_E_CANCELLED, unless they
+ * complete first. */
+CLUSTER_API void cluster_work_cancel(cluster_work*, uint64_t tag);
+
+/* Starts a call that has a stream of bytes in each direction, and returns its id. */
+CLUSTER_API int32_t cluster_work_open_call(cluster_work*, const cluster_request*, uint64_t* call);
+/* Releases an opened call. If it has not ended, it is cancelled, and so are its reads, its writes
+ * and the wait for its response. */
+CLUSTER_API void cluster_work_close_call(cluster_work*, uint64_t call);
+/* The next two take an opened call until it is closed, or an incoming one until you have ended it;
+ * then they return CLUSTER_E_CLOSED. A write yields CLUSTER_EVENT_DONE when the other end has room
+ * for the data. It fails if the caller has used cluster_work_call. */
+CLUSTER_API int32_t cluster_work_write(cluster_work*, uint64_t call, cluster_slice data,
+                                       uint64_t tag);
+/* Yields CLUSTER_EVENT_DONE, whose items are the next bytes; they need not be those of one write.
+ * After the last it has CLUSTER_FLAG_ENDED and no bytes. A stream that is cut short ends with an
+ * error instead. */
+CLUSTER_API int32_t cluster_work_read(cluster_work*, uint64_t call, uint64_t tag);
+/* Tells the handler of an opened call that nothing follows the earlier writes. */
+CLUSTER_API int32_t cluster_work_finish(cluster_work*, uint64_t call);
+/* Finishes an opened call, and yields its response like cluster_work_call. Call it at most once. A
+ * handler that writes waits for your reads. */
+CLUSTER_API int32_t cluster_work_response(cluster_work*, uint64_t call, uint64_t tag);
 
 /* ---- A scheduler: runs its own tasks on the cluster's agents; see cluster/scheduler.hpp ---- */
 
