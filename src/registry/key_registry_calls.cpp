@@ -35,6 +35,15 @@ Error in_words_of_keys(Error error) {
   return error;
 }
 
+bool is_renewal(const registry::KeyCommand& command) {
+  return std::holds_alternative<registry::KeepAlive>(command.body);
+}
+
+// Only a group with one large command exceeds the limit, and no further command joins it.
+std::size_t large_bytes_of(const registry::KeyCommandGroup& group) {
+  return group.bytes() > registry::KeyCommandGroup::bytes_max ? group.bytes() : 0;
+}
+
 }  // namespace
 
 // Commands.
@@ -62,6 +71,10 @@ void Registry::Core::submit(KeyCommand command, const CallOptions& call,
     } else if (session && session->open.size() >= state.limits().session_answers_max) {
       refused = Error{Errc::overloaded, "the session has " + std::to_string(session->open.size()) +
                                             " open commands, the most"};
+    } else if (is_held_up_ && large_bytes_ > options.log.queue_bytes_max && !is_renewal(command)) {
+      refused =
+          Error{Errc::overloaded,
+                "more large values wait than the members can replicate in time; try again later"};
     } else {
       number = ++requests_;
       command.request = {process_, number};
@@ -82,8 +95,18 @@ void Registry::Core::submit(KeyCommand command, const CallOptions& call,
 // new group.
 Registry::Core::Sending Registry::Core::gather(const KeyCommand& command, const CallOptions& call,
                                                Pending& pending) {
+  if (is_held_up_ && is_renewal(command)) {
+    const std::uint64_t number = command.request.number;
+    pending.deadline = host.now() + patience_of(call);
+    gathered_.push_front(
+        {KeyCommandGroup(command.request), number, number + 1, pending.deadline, call});
+    gathered_.front().commands.add(command);
+    large_bytes_ += large_bytes_of(gathered_.front().commands);
+    return Sending::soon;
+  }
   const bool is_first = gathered_.empty();
-  const bool can_join = !is_first && !call.cancel.stop_possible() &&
+  const bool can_join = !is_first && gathered_.back().end == command.request.number &&
+                        !call.cancel.stop_possible() &&
                         !gathered_.back().call.cancel.stop_possible() &&
                         gathered_.back().call.timeout == call.timeout;
   if (!can_join || !gathered_.back().commands.add(command)) {
@@ -102,7 +125,8 @@ Registry::Core::Sending Registry::Core::gather(const KeyCommand& command, const 
   pending.deadline = group.deadline;
   // The caller sends a large group itself, because its entry may have to be compressed, which would
   // delay the node thread.
-  if (group.commands.bytes() > KeyCommandGroup::bytes_max) return Sending::now;
+  large_bytes_ += large_bytes_of(group.commands);
+  if (large_bytes_of(group.commands) > 0) return Sending::now;
   return is_first ? Sending::soon : Sending::is_coming;
 }
 
@@ -117,33 +141,80 @@ void Registry::Core::send_soon() {
 // bring new commands.
 void Registry::Core::send_gathered(std::uint64_t at_least_to) {
   for (bool goes_on = true; goes_on;) {
-    std::optional<Gathered> group;
+    std::optional<Proposal> proposal;
     {
       std::lock_guard lock(mutex);
-      if (is_sending_ || gathered_.empty()) return;
+      if (!is_sending_) proposal = take_gathered();
+      if (!proposal) return;
       is_sending_ = true;
-      group = std::move(gathered_.front());
-      gathered_.pop_front();
     }
-    append({.first = group->first,
-            .end = group->end,
-            .entry = group->commands.take(),
-            .call = std::move(group->call)});
+    const std::uint64_t end = proposal->end;
+    append(*std::move(proposal));
     std::lock_guard lock(mutex);
     is_sending_ = false;
-    goes_on = !gathered_.empty() && group->end <= at_least_to;
+    goes_on = !gathered_.empty() && end <= at_least_to;
     if (!gathered_.empty() && !goes_on) send_soon();
   }
+}
+
+std::optional<Registry::Core::Proposal> Registry::Core::take_gathered() {
+  if (gathered_.empty()) {
+    is_held_up_ = false;
+    return std::nullopt;
+  }
+  Gathered& group = gathered_.front();
+  const registry::BulkGate::Command large{group.first, large_bytes_of(group.commands)};
+  if (!gate_.has_room(large)) {
+    is_held_up_ = true;
+    return std::nullopt;
+  }
+  Proposal proposal{group.first, group.end, group.commands.take(), std::move(group.call)};
+  if (is_held_up_)
+    proposal.call.timeout = std::max<Duration>(group.deadline - host.now(), Duration(1));
+  if (large.bytes > 0) proposal.pass = gate_.on_command(host.now(), large).passed.front();
+  large_bytes_ -= large.bytes;
+  gathered_.pop_front();
+  if (gathered_.empty()) is_held_up_ = false;
+  return proposal;
 }
 
 void Registry::Core::append(Proposal proposal) {
   std::shared_lock held(log_mutex_);
   if (!log_) return;  // `stop` ends all open calls.
-  log_->append(std::move(proposal.entry), proposal.call)
-      .then([weak = weak_from_this(), first = proposal.first,
-             end = proposal.end](const Result<Position>& at) {
-        if (auto core = weak.lock()) core->on_appended(first, end, at);
-      });
+  auto appended = log_->append(std::move(proposal.entry), proposal.call);
+  const auto note = [weak = weak_from_this(), first = proposal.first,
+                     end = proposal.end](const Result<Position>& at) {
+    if (auto core = weak.lock()) core->on_appended(first, end, at);
+  };
+  if (!proposal.pass) return appended.then(note);
+  appended.then([weak = weak_from_this(), note, pass = *proposal.pass](const Result<Position>& at) {
+    if (auto core = weak.lock()) core->on_large_entry(pass, at.has_value());
+    note(at);
+  });
+}
+
+void Registry::Core::on_large_entry(const registry::BulkGate::Pass& pass, bool is_committed) {
+  std::lock_guard lock(mutex);
+  gate_.on_end(host.now(), pass, is_committed);
+  if (!gathered_.empty()) send_soon();
+}
+
+// The log ends the calls that it has, but not those that wait for the gate.
+void Registry::Core::drop_late_groups(Time now, News& news) {
+  const auto is_late = [&](const Gathered& group) {
+    const bool is_cancelled = group.call.cancel.stop_requested();
+    if (!is_cancelled && group.deadline > now) return false;
+    const Error why =
+        is_cancelled  ? Error{Errc::cancelled, "the caller cancelled it"}
+        : has_leader_ ? Error{Errc::timed_out, "it has waited behind large values"}
+                      : Error{Errc::no_leader, "no member leads; a majority of them must be up"};
+    for (std::uint64_t number = group.first; number < group.end; ++number) {
+      if (pending_.contains(number)) news.answers.emplace_back(settle(number), why);
+    }
+    large_bytes_ -= large_bytes_of(group.commands);
+    return true;
+  };
+  if (is_held_up_ && std::erase_if(gathered_, is_late) > 0) send_soon();
 }
 
 void Registry::Core::on_appended(std::uint64_t first, std::uint64_t end,
@@ -275,6 +346,7 @@ void Registry::Core::look_by(Time deadline) {
 std::vector<Registry::Core::Proposal> Registry::Core::look_after_calls(Time now, News& news) {
   if (now < next_look_) return {};
   next_look_ = time_never;
+  drop_late_groups(now, news);
   std::vector<Proposal> retries;
   std::vector<std::uint64_t> over;
   auto given_up = [](bool is_cancelled, Outcome outcome, const char* why) {

@@ -5,7 +5,8 @@
 // the node thread provides the time. One mutex guards the shared data; no callback runs while it is
 // held.
 //
-// Commands that arrive before the node thread handles them become one log entry.
+// Commands that arrive before the node thread handles them become one log entry. Large ones enter
+// the log only as fast as it commits them, and renewals of leases pass those that wait.
 //
 // How calls end. A command ends when its entry is applied here, or by an error of the log.
 // Otherwise `look_after_calls` ends it: if a snapshot from another member skipped its entry, if
@@ -38,6 +39,7 @@
 #include "registry/keys/watch_hub.hpp"
 #include "registry/long_reads.hpp"
 #include "registry/registry_access.hpp"
+#include "registry/service/bulk_gate.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster {
@@ -213,6 +215,7 @@ struct Registry::Core final : StateMachine, registry::Backend, std::enable_share
     std::uint64_t end;
     Bytes entry;
     CallOptions call;
+    std::optional<registry::BulkGate::Pass> pass{};  // A large entry has one.
   };
   struct Taker {
     Promise<WatchBatch> promise;
@@ -243,7 +246,10 @@ struct Registry::Core final : StateMachine, registry::Backend, std::enable_share
   void send_soon();
   void send_gathered(std::uint64_t at_least_to = 0);  // A command's number.
   void append(Proposal);
+  std::optional<Proposal> take_gathered();  // Requires the mutex.
   void on_appended(std::uint64_t first, std::uint64_t end, const Result<Position>& at);
+  void on_large_entry(const registry::BulkGate::Pass&, bool is_committed);
+  void drop_late_groups(Time now, News&);
   void note_appended(std::uint64_t number, const Result<Position>& at, News&);
   std::unique_ptr<registry::Waiter> settle(std::uint64_t number);
   Duration patience_of(const CallOptions&) const;
@@ -274,6 +280,9 @@ struct Registry::Core final : StateMachine, registry::Backend, std::enable_share
                      cluster_detail::BlockAllocator<std::pair<const std::uint64_t, Pending>>>
       pending_;
   std::deque<Gathered> gathered_;
+  registry::BulkGate gate_;
+  bool is_held_up_ = false;      // The first of `gathered_` that is no renewal waits for the gate.
+  std::size_t large_bytes_ = 0;  // The large groups in `gathered_` have these.
   // True while a thread passes gathered commands to the log; only one does at a time.
   bool is_sending_ = false;
   std::vector<OpenRead> reads_;          // Reads that wait for the next barrier.
@@ -286,6 +295,7 @@ struct Registry::Core final : StateMachine, registry::Backend, std::enable_share
   bool is_reading_history_ = false;
   registry::KeptLeases kept_;
   bool is_leading_ = false;
+  bool has_leader_ = false;
   std::uint64_t term_ = 0;
   // The newest revision at certain times since this member began to lead.
   std::deque<std::pair<Time, Revision>> ages_;

@@ -41,6 +41,7 @@ void Registry::Core::on_leadership(const Leadership& leadership) {
     timer_.end();
   }
   is_leading_ = leadership.is_self;
+  has_leader_ = static_cast<bool>(leadership.leader);
   term_ = leadership.term;
   arm();
 }

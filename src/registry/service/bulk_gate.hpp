@@ -36,6 +36,7 @@ class BulkGate {
   // Each command appears once in the decisions of this call or a later one.
   Decisions on_command(Time now, const Command&);
   Decisions on_end(Time now, const Pass&, bool is_committed);
+  bool has_room(const Command&) const;  // True if it would pass at once, unless others wait.
 
  private:
   struct Waiting {
@@ -44,7 +45,6 @@ class BulkGate {
   };
 
   void measure(Duration taken, const Pass&);
-  bool has_room(const Command&) const;
   bool is_hopeless(const Command&) const;
   Pass pass(Time now, const Command&);
 
