@@ -9,3 +9,8 @@ cluster_layer(agent_core COLD LINK cluster_runtime cluster_wire cluster_net_web 
               ALSO src/formats/agent_directory)
 target_compile_definitions(cluster_agent_core PRIVATE
   CLUSTER_LIBEXEC_DIRECTORY="${CMAKE_INSTALL_FULL_LIBEXECDIR}/cluster")
+# CMake adds these to the run path of each program, where its agent then finds the supervisor. A wheel brings its own.
+if(CLUSTER_APPS OR NOT PROJECT_IS_TOP_LEVEL)
+  target_link_directories(cluster_agent_core INTERFACE
+    $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/apps/cluster> $<INSTALL_INTERFACE:${CMAKE_INSTALL_LIBEXECDIR}/cluster>)
+endif()

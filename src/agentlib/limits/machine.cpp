@@ -1,5 +1,6 @@
 #include "agentlib/limits/machine.hpp"
 
+#include <dlfcn.h>
 #include <sched.h>
 #include <unistd.h>
 
@@ -15,6 +16,24 @@
 namespace cluster {
 
 namespace {
+
+// Returns the loader's folders for this code and for the program. A program that is linked with
+// CMake has the supervisor's folder among them, in a build tree and under any prefix.
+std::vector<std::filesystem::path> library_folders() {
+  Dl_info own{};
+  void* module = nullptr;
+  ::dladdr1(reinterpret_cast<void*>(&library_folders), &own, &module, RTLD_DL_LINKMAP);
+  std::vector<std::filesystem::path> folders;
+  for (void* handle : {module, ::dlopen(nullptr, RTLD_LAZY)}) {
+    Dl_serinfo sizes{};
+    if (handle == nullptr || ::dlinfo(handle, RTLD_DI_SERINFOSIZE, &sizes) != 0) continue;
+    std::vector<Dl_serinfo> room(sizes.dls_size / sizeof sizes + 1, sizes);
+    if (::dlinfo(handle, RTLD_DI_SERINFO, room.data()) != 0) continue;
+    const Dl_serpath* paths = room.front().dls_serpath;
+    for (unsigned i = 0; i < sizes.dls_cnt; ++i) folders.emplace_back(paths[i].dls_name);
+  }
+  return folders;
+}
 
 std::int64_t machine_cpus() {
   cpu_set_t set;
@@ -69,6 +88,10 @@ Result<std::string> find_supervisor(const std::string& wanted) {
       auto folder = program.parent_path();
       places.push_back(folder / "cluster-supervisor");
       places.push_back(folder.parent_path() / "libexec/cluster/cluster-supervisor");
+    }
+    for (const std::filesystem::path& folder : library_folders()) {
+      const auto place = folder / "cluster-supervisor";
+      if (place.is_absolute() && ::access(place.c_str(), X_OK) == 0) places.push_back(place);
     }
     places.push_back(CLUSTER_LIBEXEC_DIRECTORY "/cluster-supervisor");
     // If the library was built to be installed elsewhere, a distribution's package has the program
