@@ -1,16 +1,17 @@
 // `Node` makes any program a member of a cluster.
 //
-//   auto node = Node::open(runtime, {.directory = "data", .listen = {"10.0.0.1", 7400},
-//                                    .formation = Formation::expect(3, Discovery::file("peers"),
-//                                                                   secret)})
-//                   .value();
+//   auto runtime = Runtime::threads();
+//   auto node = Node::open(runtime, {.directory = "data",
+//                                    .enrollment = {.secret = secret_from_environment(),
+//                                                   .peers = "a:7400,b:7400,c:7400"}}).value();
 //   node.registry().put("config/limit", Bytes("8")).get().value();
 //
-// Copies of a program that are started like this form a cluster, agree on one log and share the
-// registry that is stored in it. The directory is the authority: once it belongs to a member, the
-// node continues as that member, whatever `formation` says. The leader of the log also manages the
-// cluster's tasks, so agents, schedulers and the program `cluster` can talk to any member. `cluster
-// master` and `cluster agent` are this class with a command line.
+// Copies of a program that are started like this form a cluster with mutual TLS. Three of them are
+// members, which agree on one log, and all share the registry that is stored in it. The directory
+// is the authority: once it belongs to a member, the node continues as that member, whatever its
+// options say. The leader of the log also manages the cluster's tasks, so agents, schedulers and
+// the program `cluster` can talk to any member. `cluster master` and `cluster agent` are this class
+// with a command line.
 //
 // A node opens a socket in its directory, accessible only to its user, through which the program
 // `cluster` manages it: `cluster status --socket data`.
@@ -39,6 +40,7 @@
 #include "cluster/op.hpp"
 #include "cluster/result.hpp"
 #include "cluster/runtime.hpp"
+#include "cluster/secret.hpp"
 #include "cluster/size_limits.hpp"
 #include "cluster/types.hpp"
 #include "cluster/work.hpp"
@@ -51,7 +53,8 @@ class MachineProvider;
 
 struct NodeOptions {
   std::string directory{};  // Used by this node only; created when missing.
-  // The address for other members. Empty host: the endpoint that the members know.
+  // The address for other nodes. Empty host: the endpoint that the members know. With
+  // `Enrollment::secret` it means all addresses, and an empty endpoint the port of the `peers`.
   Endpoint listen{};
   Formation formation{};  // How an empty directory becomes a member's.
   // The policy for automatic membership changes; used if the node has or had a `formation`.
@@ -106,8 +109,8 @@ struct NodeOptions {
   // The member also starts while `secrets_key_file` is missing, and reads it once it exists.
   bool is_secrets_key_optional = false;
   // Creates or joins a cluster that has its own CA. It replaces `formation`, `secrets_key_file`,
-  // the agent's `masters` and the runtime's `security`, and the token decides `is_member`. The
-  // first `open` with a token waits for the masters, and fails like `Credentials::enroll`.
+  // the agent's `masters` and the runtime's `security`, and decides `is_member`. The first `open`
+  // with a token or a secret waits for the others, and fails like `Credentials::enroll`.
   Enrollment enrollment{};
   // Returns the provider that a node pool names (cluster/machine_provider.hpp), or null if there is
   // none. It is called from any thread.
@@ -146,8 +149,8 @@ class Node {
 
   // Returns the cluster's keys, with watches, leases, locks and elections. It lives as long as this
   // node; after `close` its calls fail with `closed`. You may inspect its `log()` and change the
-  // members, but only the registry may write to it. An agent that is not a member has no registry:
-  // see `has_registry`.
+  // members, but only the registry may write to it. At a copy that only works it is a client, for
+  // that copy's namespace. Other agents that are no members have none: see `has_registry`.
   Registry& registry();
   bool has_registry() const;
 
@@ -160,7 +163,8 @@ class Node {
   }
 
   // Joins the distribution of the program's own work among its copies (cluster/work.hpp). If
-  // `member` is empty, the node's address is used as the name. Destroy the result before this node.
+  // `member` is empty, the node's address is used as the name. An empty `space` means the one of
+  // the node's enrollment. Destroy the result before this node.
   Result<Work> open_work(WorkOptions options = {});
 
   // Returns handlers that run each piece as a task of this node's agent. `task` creates the task's
@@ -198,9 +202,9 @@ class Node {
   // opened again. Open calls end with `closed`.
   void close();
   // Leaves the cluster permanently: ends the agent's tasks, hands leadership over and removes this
-  // node from the members. Then close the node; its directory is of no further use. After an error
-  // the node keeps running, and the call may be repeated. Fails with `invalid_argument` if the
-  // remaining members could not decide anything.
+  // node from the members, or revokes a copy that only works. Then close the node; its directory is
+  // of no further use. After an error the node keeps running, and the call may be repeated. Fails
+  // with `invalid_argument` if the remaining members could not decide anything.
   Op<void> leave(const LeaveOptions& options = {});
 
  private:

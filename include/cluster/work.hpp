@@ -173,6 +173,7 @@ struct WorkMember {
   // It assigns the pieces. When it disappears, another copy takes over.
   bool is_coordinator = false;
   bool is_self = false;
+  std::uint32_t version = 0;
 
   friend bool operator==(const WorkMember&, const WorkMember&) = default;
 };
@@ -223,10 +224,12 @@ struct WorkOptions {
   std::map<std::string, std::string> attributes{};  // Names and values, such as "rack".
   Resources capacity{};  // For pieces that need resources: see `WorkSpec::each`.
   // How long others wait if this copy disappears without notice. The lease is renewed three times
-  // in this period; if no renewal succeeds for this long, this copy loses its pieces. To keep
-  // pieces through a change of the log's leader, it must be longer than such a change takes: see
-  // docs/concepts/sharding-work.md.
-  Duration ttl = std::chrono::milliseconds(800);
+  // in this period; if no renewal succeeds for this long, this copy loses its pieces. The default
+  // outlasts an election of the log: see docs/concepts/sharding-work.md.
+  Duration ttl = std::chrono::seconds(3);
+  // A piece goes only to a copy whose version is at least that of its earlier owners. Raise it when
+  // older builds cannot take over what this one has stored.
+  std::uint32_t version = 0;
 };
 
 class Work {

@@ -4,10 +4,13 @@
 
 #include <utility>
 
+#include "agentlib/limits/machine.hpp"
 #include "base/check.hpp"
+#include "cluster/text.hpp"
 #include "node/node_parts.hpp"
 #include "node/piece_tasks.hpp"
 #include "registry/work/instance.hpp"
+#include "replog/open.hpp"
 
 namespace cluster {
 namespace {
@@ -59,19 +62,37 @@ Registry& Node::registry() {
 
 Result<Work> Node::open_work(WorkOptions options) {
   if (!has_registry()) {
-    return Error{Errc::invalid_argument, "an agent that is no member has no registry to share by"};
+    return Error{Errc::invalid_argument,
+                 "this agent has no registry to share work by; its join token needs the right "
+                 "`work:SPACE`"};
   }
-  // The member's id is not known before the cluster has formed.
-  if (options.member.empty()) options.member = to_string(status().endpoint);
+  if (impl_->outer.is_forked()) return runtime::forked_error();
+  Endpoint address = status().endpoint;
+  std::optional<std::string> own_space;
   std::shared_ptr<work::CallPort> port;
   runtime::run_on_node(impl_->outer, [&, &node = *impl_] {
+    if (node.enrolled && options.space.empty()) options.space = node.enrolled->space();
+    if (node.working) own_space = node.enrolled->space();
+    if (node.enrolled && !node.working && is_wildcard_host(address.host))
+      address = node.enrolled->advertised();
     if (!node.call_port) {
-      node.call_port = std::make_shared<work::CallPort>(node.outer);
-      if (node.is_closed) node.call_port->close();
-      if (node.master) node.call_port->open(node.master->log());
+      node.call_port = std::make_shared<work::CallPort>(
+          node.outer, node.working ? node.working->endpoint() : Endpoint());
+      if (node.is_closed || (node.working && node.failure)) node.call_port->close();
+      if (node.working) node.call_port->open(node.working->listener(), nullptr);
+      if (node.master)
+        node.call_port->open(replog::listener_of(node.master->log()), &node.master->log());
     }
     port = node.call_port;
   });
+  if (own_space && *own_space != options.space) {
+    return Error{Errc::permission, "this copy may work only in the space \"" + *own_space +
+                                       "\", not in \"" + options.space + "\""};
+  }
+  // The member's id is not known before the cluster has formed.
+  if (address.host.empty() || is_wildcard_host(address.host))
+    address.host = agentlib::system_hostname();
+  if (options.member.empty()) options.member = to_string(address);
   return WorkAccess::open(*impl_->registry, std::move(options), std::move(port));
 }
 
@@ -115,6 +136,7 @@ std::vector<Endpoint> Node::masters() const {
   runtime::run_on_node(impl_->outer, [&] {
     if (!impl_->master) {
       if (impl_->options.agent) masters = impl_->options.agent->masters;
+      if (impl_->working) masters = impl_->working->masters();
       return;
     }
     masters.push_back(node::own_endpoint(impl_->master->endpoint()));

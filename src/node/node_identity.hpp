@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cluster/agent.hpp"
+#include "cluster/node_status.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
 
@@ -21,6 +22,14 @@ class NodeIdentity {
   virtual Endpoint advertised() const = 0;
   virtual std::string moved_to() const = 0;   // See `NodeStatus`.
   virtual AgentId retired_agent() const = 0;  // See `AgentParts::start`.
+  virtual std::vector<Endpoint> masters() const = 0;
+  virtual std::string problem() const = 0;  // Says why it is not up to date; empty if it is.
+  virtual bool only_works() const = 0;      // True for a copy that is no member, but has a space.
+  virtual const std::string& space() const = 0;  // The copies that only work use this namespace.
+  virtual Result<void> revoke(Duration timeout) = 0;  // It blocks.
+  // Blocks while the founders of a cluster from a secret lack their votes.
+  virtual Result<void> await_voters(const std::function<NodeStatus()>& status) = 0;
+
   virtual void on_master(const Endpoint& own) = 0;
   virtual Result<void> on_agent(const Agent&) = 0;  // The agent must outlive this object.
 

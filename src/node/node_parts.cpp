@@ -5,10 +5,13 @@
 
 #include "agentlib/agent_parts.hpp"
 #include "node/status.hpp"
+#include "registry/client/remote_registry.hpp"
 #include "registry/key_registry_core.hpp"
 #include "replog/forming/note_file.hpp"
 #include "replog/open.hpp"
+#include "runtime/net/threads/thread.hpp"
 #include "runtime/net/tls/secret_keys.hpp"
+#include "runtime/peer_names.hpp"
 
 namespace cluster {
 
@@ -47,6 +50,12 @@ Endpoint recorded_endpoint_of(MasterNode* master) {
 
 Result<void> Node::Impl::open(Runtime& runtime) {
   if (auto fits = features.check(options); !fits) return fits;
+  std::vector<std::string> own_names;
+  runtime::run_on_node(outer, [&] { own_names = outer.transport().own_names(); });
+  if (std::ranges::contains(own_names, runtime::secret_holder_name)) {
+    return Error{Errc::invalid_argument,
+                 "a node takes the secret in its `enrollment`, and a runtime without `security`"};
+  }
   if (features.make_network != nullptr) {
     auto made = features.make_network(outer, options);
     if (!made) return std::move(made).error();
@@ -64,6 +73,8 @@ Result<void> Node::Impl::open(Runtime& runtime) {
       if (auto opened = options.gateway->open(inner->host(), member); !opened) return opened;
     }
     if (auto opened = open_member(); !opened) return opened;
+  } else if (enrolled && enrolled->only_works()) {
+    if (auto opened = open_working_copy(); !opened) return opened;
   }
   if (options.agent) {
     if (auto opened = open_agent(runtime); !opened) return opened;
@@ -76,6 +87,18 @@ Result<void> Node::Impl::open(Runtime& runtime) {
                     [this] { return absent_members_of(master.get()); },
                     [this] { return recorded_endpoint_of(master.get()); });
   });
+  return enrolled->await_voters([this] {
+    NodeStatus status;
+    runtime::run_on_node(outer, [&] { status = look(); });
+    return status;
+  });
+}
+
+Result<void> Node::Impl::open_working_copy() {
+  auto opened = node::WorkingCopy::open(outer, options, *enrolled);
+  if (!opened) return std::move(opened).error();
+  registry.emplace(registry::RegistryAccess::make((*opened)->registry()));
+  runtime::run_on_node(outer, [&] { working = *std::move(opened); });
   return {};
 }
 
@@ -164,7 +187,7 @@ Result<void> Node::Impl::open_log(const LogOptions& log) {
   (*started)->on_failed([this](const Error& error) { fail(error); });
   runtime::run_on_node(outer, [&] {
     master = *std::move(started);
-    if (call_port) call_port->open(master->log());
+    if (call_port) call_port->open(replog::listener_of(master->log()), &master->log());
     if (enrolled) enrolled->on_master(own_endpoint(master->endpoint()));
     if (options.gateway) {
       gateway::MasterParts parts = master->parts();
@@ -260,7 +283,8 @@ void Node::Impl::open_socket() {
   runtime::run_on_node(outer, [&] {
     socket = *std::move(opened);
     if (master) socket->forward_to({own_endpoint(master->endpoint())});
-    if (!options.is_member) socket->forward_to(options.agent->masters);
+    if (!options.is_member)
+      socket->forward_to(working ? working->masters() : options.agent->masters);
     if (agent_home) socket->set_home(*agent_home);
   });
 }
@@ -299,6 +323,8 @@ void Node::Impl::close() {
     static_cast<void>(state.release());
     static_cast<void>(network.release());
     static_cast<void>(master.release());
+    static_cast<void>(working.release());
+    if (revoker.joinable()) static_cast<void>(new std::thread(std::move(revoker)));
     static_cast<void>(socket.release());
     static_cast<void>(alarm.release());
     static_cast<void>(late.release());
@@ -323,6 +349,8 @@ void Node::Impl::close() {
     was_opening = is_opening;
   });
   if (was_opening) outer.finish_background();
+  if (revoker.joinable()) revoker.join();
+  if (registry && !options.is_member) registry::RegistryAccess::backend(*registry).stop();
   close_gateways();
   bool is_unused = false;
   runtime::run_on_node(outer, [&] { is_unused = has_ended_tasks; });
@@ -330,6 +358,8 @@ void Node::Impl::close() {
   std::unique_ptr<MasterNode> last_master;
   std::shared_ptr<Agent> last_agent;
   runtime::run_on_node(outer, [&] {
+    leavers.clear();
+    working.reset();
     enrolled.reset();
     last_master = std::move(master);
     last_agent = std::move(agent);
@@ -409,6 +439,13 @@ NodeStatus Node::Impl::look() const {
       status.reason = status.agent->problem;
     }
   }
+  if (working) {
+    status.endpoint = working->endpoint();
+    status.reason = failure ? failure->context : working->problem();
+    status.state = failure                 ? NodeState::failed
+                   : status.reason.empty() ? NodeState::serving
+                                           : NodeState::joining;
+  }
   return status;
 }
 
@@ -444,6 +481,12 @@ void Node::Impl::fail(const Error& error) {
 // The masters reject a revoked node's agent and replace its tasks, so these must end.
 void Node::Impl::on_revoked(const Error& why) {
   if (is_closed) return;
+  // A member is revoked for its removal, and may be locked out before its log has that entry.
+  if (is_leaving) end_leaving({});
+  if (working) {
+    if (call_port) call_port->close();
+    registry::RegistryAccess::backend(*registry).stop();
+  }
   if (!agent || (options.is_member && has_ended_tasks)) return fail(why);
   // Other removed members may still follow this one.
   if (master && !is_leaving) replog::stop_for_good(master->log(), why);
@@ -483,20 +526,29 @@ void Node::Impl::leave(Promise<void> promise, Time deadline) {
 }
 
 void Node::Impl::leave_members(std::shared_ptr<Promise<void>> waiting, Time deadline) {
-  if (is_closed || !master) return waiting->complete({});
-  is_leaving = true;
+  if (is_closed || has_left || (!master && !working)) return waiting->complete({});
+  leavers.push_back(std::move(waiting));
+  if (std::exchange(is_leaving, true)) return;
   const Duration time = std::max<Duration>(deadline - outer.now(), std::chrono::seconds(1));
+  const auto end = [&host = outer, weak = weak_from_this()](Result<void> result) {
+    host.post([weak, result = std::move(result)] {
+      if (const auto impl = weak.lock(); impl && !impl->has_left) impl->end_leaving(result);
+    });
+  };
+  if (working) {
+    if (revoker.joinable()) revoker.join();
+    revoker =
+        net::start_thread("cluster-leave", [this, time, end] { end(enrolled->revoke(time)); });
+    return;
+  }
   Promise<void> left(inner->host().delivery());
-  left.op().then([weak = weak_from_this(), waiting](Result<void> result) {
-    if (auto impl = weak.lock()) {
-      impl->outer.post([impl, has_left = result.has_value()] {
-        impl->is_leaving = has_left;
-        impl->has_left = has_left;
-      });
-    }
-    waiting->complete(std::move(result));
-  });
+  left.op().then(end);
   master->leave(std::move(left), time);
+}
+
+void Node::Impl::end_leaving(Result<void> result) {
+  is_leaving = has_left = result.has_value();
+  for (const auto& waiting : std::exchange(leavers, {})) waiting->complete(result);
 }
 
 void Node::Impl::wait(Promise<NodeStatus> promise, Time deadline) {

@@ -5,6 +5,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <thread>
 #include <vector>
 
 #include "client/network_backend.hpp"
@@ -15,6 +16,7 @@
 #include "node/composition.hpp"
 #include "node/deferred_log.hpp"
 #include "node/master_node.hpp"
+#include "node/working_copy.hpp"
 #include "registry/work/calls/port.hpp"
 #include "runtime/host.hpp"
 #include "runtime/inner_host.hpp"
@@ -34,6 +36,7 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
 
   Result<void> open(Runtime&);
   Result<void> open_member();
+  Result<void> open_working_copy();
   Result<void> open_log(const LogOptions&);
   std::optional<MemberKeeperOptions> keeper_options() const;
   Result<void> open_agent(Runtime&);
@@ -58,6 +61,7 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   void on_revoked(const Error&);
   bool is_last() const;
   void leave(Promise<void>, Time deadline);
+  void end_leaving(Result<void>);
   void leave_members(std::shared_ptr<Promise<void>>, Time deadline);
   void wait(Promise<NodeStatus>, Time deadline);
   void look_after_waits();
@@ -79,6 +83,7 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   std::unique_ptr<node::DeferredLog> late;
   bool is_opening = false;  // The log of the new member is being opened on the background thread.
   std::unique_ptr<node::MasterNode> master;
+  std::unique_ptr<node::WorkingCopy> working;  // Set instead of `master` in a copy that only works.
   std::shared_ptr<Agent> agent;
   std::shared_ptr<work::CallPort> call_port;  // The first `Node::open_work` makes it.
   bool has_ended_tasks = false;               // Nobody needs the services here any more.
@@ -91,6 +96,8 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   bool is_closed = false;
   bool is_leaving = false;
   bool has_left = false;
+  std::vector<std::shared_ptr<Promise<void>>> leavers;
+  std::thread revoker;  // A copy that only works asks for its revocation here.
   std::optional<Error> failure;
   std::function<void(const Error&)> on_failed;
   struct Wait {

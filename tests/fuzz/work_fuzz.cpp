@@ -3,6 +3,7 @@
 // coordinator nor the members fail on them.
 #include <cstddef>
 #include <cstdint>
+#include <cstdlib>
 #include <string>
 #include <vector>
 
@@ -54,17 +55,25 @@ std::string row(char which, const Bytes& value) {
   return {std::string(1, which) + static_cast<char>(value.size()) + std::string(value.view())};
 }
 
+void run_versions(ByteView bytes) {
+  const auto versions = work::decode_versions(bytes);
+  if (versions &&
+      work::decode_versions(work::encode_versions(*versions).view()).value() != *versions)
+    std::abort();
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (size == 0) return 0;
   ByteView bytes(reinterpret_cast<const char*>(data) + 1, size - 1);
-  switch (data[0] % 6) {
+  switch (data[0] % 7) {
     case 0: run_row(bytes, work::decode_member); break;
     case 1: run_row(bytes, work::decode_spec); break;
     case 2: run_row(bytes, work::decode_table); break;
     case 3: run_row(bytes, work::decode_report); break;
     case 5: run_row(bytes, work::decode_contact); break;
+    case 6: run_versions(bytes); break;
     default: run_rows(bytes);
   }
   return 0;
@@ -89,7 +98,9 @@ std::vector<std::string> fuzz_corpus() {
                      row(3, work::encode(work::Table{.rows = std::vector<work::Row>(4)})) +
                      row(4, work::encode(work::Report{.seen = Revision(9)})));
   }
-  corpus.push_back('\5' +
-                   std::string(work::encode(work::Contact{work::CopyId(7), NodeId(2)}).view()));
+  corpus.push_back(
+      '\5' +
+      std::string(work::encode(work::Contact{work::CopyId(7), NodeId(2), {"a", 1}, 3}).view()));
+  corpus.push_back('\6' + std::string(work::encode_versions({0, 2, 300}).view()));
   return corpus;
 }

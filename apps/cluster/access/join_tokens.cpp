@@ -121,7 +121,8 @@ void add_join_tokens(CliCommand program) {
       .not_empty();
   create
       .option("--rights", options->token.rights,
-              "A permission that the user gets, or `ingress` for agents; may be repeated")
+              "A permission that the user gets, or `ingress` or `work:SPACE` for agents; may be "
+              "repeated")
       .one_at_a_time();
   create
       .option("--role", options->token.role,

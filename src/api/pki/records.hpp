@@ -24,6 +24,11 @@ inline std::string id_of(const std::string& hash) { return hash.substr(0, 16); }
 inline bool is_joined_agent(const IdentityInfo& identity) {
   return identity.kind == IdentityKind::agent && identity.name == "agent-" + identity.id;
 }
+// Returns the namespace in a join token's right "work:SPACE".
+inline std::optional<std::string> space_of_right(const std::string& right) {
+  constexpr std::string_view prefix = "work:";
+  return right.starts_with(prefix) ? std::optional(right.substr(prefix.size())) : std::nullopt;
+}
 inline WallTime after(WallTime time, Duration duration) {
   return time + std::chrono::floor<WallTime::duration>(duration);
 }
@@ -96,8 +101,9 @@ struct IdentityRecord {
   bool has_left = false;
   // An agent has got these names without a proof, since it last used a join token.
   std::vector<std::string> claimed_names{};
+  std::optional<std::string> space{};  // An agent may work in this namespace.
   CLUSTER_FIELDS(info, key, token, hosts, agents, step, valid_until, revoked_at, has_left,
-                 claimed_names)
+                 claimed_names, space)
 };
 
 // Each holder of a certificate copies this from the masters.
@@ -130,8 +136,10 @@ struct Request {
   bool wants_forwarding = false;  // join, renew: the sender has not reached the leader.
   std::string certificate{};      // forward: the sender has shown this, from the next address.
   std::string from{};
+  std::uint32_t founders = 0;  // join, by the shared secret: how many addresses found the cluster.
+  bool is_founder = false;     // The sender has one of them.
   CLUSTER_FIELDS(verb, secret, endpoint, hostname, hosts, agent, step, version, wait,
-                 wants_forwarding, certificate, from)
+                 wants_forwarding, certificate, from, founders, is_founder)
 };
 
 struct Response {
@@ -148,8 +156,9 @@ struct Response {
   std::string member_token{};  // The log's `JoinToken`.
   std::string namesake{};      // join: another agent that has the newcomer's host name.
   bool is_agent_gone = false;  // join: the request's `agent` was declared gone.
+  std::string endorsement{};   // hello: the shared secret's signature of the first root.
   CLUSTER_FIELDS(code, problem, leader, now, seen_as, roots, trust, identity, certificate,
-                 secrets_key, member_token, namesake, is_agent_gone)
+                 secrets_key, member_token, namesake, is_agent_gone, endorsement)
 };
 
 std::string encode_record(const Shape&, const void* record);

@@ -7,6 +7,7 @@
 #include "base/text/hex.hpp"
 #include "runtime/net/tls/certificates.hpp"
 #include "runtime/net/tls/signing.hpp"
+#include "runtime/peer_names.hpp"
 
 namespace cluster::pki {
 namespace {
@@ -67,7 +68,7 @@ Result<NewRoot> make_root(SecretBox* box, const SealedKey* previous, WallTime no
   NewRoot next{.root = root_of(made->certificate), .key = *sealed};
   if (previous == nullptr) return next;
   const auto key = open_key(box, *previous);
-  const auto signature = key ? net::sign_text(*key, endorsed_text(next.root)) : key;
+  const auto signature = key ? endorse(*key, next.root) : key;
   if (!signature) return signature.error();
   next.root.endorsement = *signature;
   return next;
@@ -98,18 +99,28 @@ Result<AuthorityRecord> import_authority(SecretBox* box, const std::string& cert
   return record;
 }
 
+Result<std::string> endorse(const std::string& key, const Root& root) {
+  return net::sign_text(key, endorsed_text(root));
+}
+
+bool is_endorsed(const std::string& certificate, const Root& root, const std::string& endorsement) {
+  return net::is_signed_by(certificate, endorsed_text(root), endorsement);
+}
+
 Result<std::string> issue_certificate(SecretBox* box, const Trust& trust,
-                                      const IdentityInfo& identity,
-                                      const std::vector<std::string>& hosts,
-                                      const std::string& holder, WallTime now) {
+                                      const IdentityRecord& record, const std::string& holder,
+                                      WallTime now) {
   const auto key = open_key(box, trust.signing_key);
   if (!key) return key.error();
+  const IdentityInfo& identity = record.info;
   const std::string prefix(uri_prefixes.at(static_cast<std::size_t>(identity.kind)));
+  std::vector<std::string> uris{prefix + identity.name};
+  if (record.space) uris.push_back(std::string(runtime::work_name_prefix) + *record.space);
   // The common name has a space, so that no HTTPS client takes it for a host name.
   return net::certify({trust.signer, *key},
                       {.common_name = std::string(word_of(identity.kind)) + " " + identity.name,
-                       .uris = {prefix + identity.name},
-                       .hosts = hosts,
+                       .uris = std::move(uris),
+                       .hosts = record.hosts,
                        .serves = identity.kind != IdentityKind::user,
                        .validity = {now - backdating, identity.expires_at}},
                       holder);
@@ -119,7 +130,8 @@ Result<IdentityRecord> identity_in(const std::string& certificate) {
   const auto facts = net::describe_certificate(certificate);
   if (!facts) return facts.error();
   IdentityRecord record{.key = net::fingerprint_of(certificate),
-                        .valid_until = facts->validity.end};
+                        .valid_until = facts->validity.end,
+                        .space = runtime::work_space_in(facts->names)};
   record.info = {.id = id_of(record.key), .expires_at = facts->validity.end};
   int owners = 0;
   for (const std::string& name : facts->names) {
@@ -146,10 +158,9 @@ std::string successors_of(const std::string& fingerprint, const std::vector<Root
     const auto certificates = net::split_certificates(root.certificate);
     // A second certificate in the text would be trusted without a check.
     if (certificates.size() != 1) break;
-    const bool is_trusted =
-        previous == nullptr
-            ? net::fingerprint_of(root.certificate) == fingerprint
-            : net::is_signed_by(previous->certificate, endorsed_text(root), root.endorsement);
+    const bool is_trusted = previous == nullptr
+                                ? net::fingerprint_of(root.certificate) == fingerprint
+                                : is_endorsed(previous->certificate, root, root.endorsement);
     if (!is_trusted) continue;
     trusted += certificates.front();
     previous = &root;

@@ -27,9 +27,12 @@ Root root_of(const std::string& certificate);
 Result<AuthorityRecord> import_authority(SecretBox*, const std::string& certificates,
                                          const std::string& key, WallTime now);
 
-// Certifies the key of `holder` until `identity.expires_at`.
-Result<std::string> issue_certificate(SecretBox*, const Trust&, const IdentityInfo& identity,
-                                      const std::vector<std::string>& hosts,
+// Signs a CA with another key, and checks that with the key's certificate.
+Result<std::string> endorse(const std::string& key, const Root&);
+bool is_endorsed(const std::string& certificate, const Root&, const std::string& endorsement);
+
+// Certifies the key of `holder` until the identity's `expires_at`.
+Result<std::string> issue_certificate(SecretBox*, const Trust&, const IdentityRecord&,
                                       const std::string& holder, WallTime now);
 // Reads the identity that a certificate claims. Fails unless it names exactly one.
 Result<IdentityRecord> identity_in(const std::string& certificate);

@@ -28,9 +28,15 @@ namespace {
 // Keeps the agent's id while a revoked identity is being replaced, which may be interrupted.
 constexpr const char* former_agent_file = "former-agent";
 
+constexpr Duration join_timeout = std::chrono::seconds(8);
+
 Error invalid(std::string why) { return {Errc::invalid_argument, std::move(why)}; }
 
 bool is_wildcard(const std::string& host) { return host.empty() || is_wildcard_host(host); }
+
+WallTime wall_now() {
+  return std::chrono::floor<WallTime::duration>(std::chrono::system_clock::now());
+}
 
 std::string own_hostname() {
   std::array<char, 254> name{};
@@ -58,7 +64,8 @@ struct Enroller {
   const std::string& directory;
   const Folder& folder;
   const Enrollment& options;
-  WallTime now = std::chrono::floor<WallTime::duration>(std::chrono::system_clock::now());
+  const SecretJoin* by_secret = nullptr;
+  WallTime now = wall_now();
   HolderState state{};
   std::string key{};
 
@@ -74,7 +81,9 @@ struct Enroller {
     if (hosts != state.hosts) state.confirmed_step = 0;
     state.identity.hostname = own_hostname();
     Result<void> done;
-    if (!options.token.empty()) {
+    if (by_secret != nullptr) {
+      done = join_by_secret(is_enrolled);
+    } else if (!options.token.empty()) {
       done = join(is_enrolled);
     } else if (!options.create) {
       if (!is_enrolled) done = adopt();
@@ -171,8 +180,9 @@ struct Enroller {
                       .hostname = own_hostname(),
                       .joined_at = now,
                       .expires_at = after(now, state.trust.lifetime)};
-    const auto certificate = issue_certificate(box->get(), state.trust, state.identity, state.hosts,
-                                               state.certificate, now);
+    const auto certificate =
+        issue_certificate(box->get(), state.trust, {.info = state.identity, .hosts = state.hosts},
+                          state.certificate, now);
     if (!certificate) return certificate.error();
     state.certificate = *certificate;
     return {};
@@ -233,21 +243,65 @@ struct Enroller {
       return error;
     }
     if (!response) return std::move(response).error();
-    if (response->identity.is_revoked) return revocation_error(response->identity);
     state.token = id;
-    state.namesake = response->namesake == state.agent ? "" : response->namesake;
-    state.seeds = texts_of(token->addresses);
-    state.accept(*response);
+    return accept(*response, token->addresses, is_enrolled);
+  }
+
+  // The leader decides whether this becomes a member.
+  Result<void> join_by_secret(bool is_enrolled) {
+    if (auto prepared = prepare_key(false); !prepared) return prepared;
+    const std::vector<std::string> own_hosts = state.hosts;
+    const auto verify = [&](const Greeting& greeting) {
+      auto verified = verify_for_secret(greeting, by_secret->keys.authority.certificate, now);
+      if (!verified) return verified;
+      const std::string origin = net::fingerprint_of(greeting.hello.roots.front().certificate);
+      if (is_enrolled && origin != state.origin &&
+          !verify_for_holder(greeting, {.authorities = state.trust.authorities}, now))
+        return Result<void>(Error{Errc::wrong_cluster, directory + " belongs to another cluster"});
+      state.origin = origin;
+      return verified;
+    };
+    const auto request = [&](const Greeting& greeting) {
+      if (!is_enrolled) set_endpoint({own_host(greeting), options.advertise.port});
+      return Request{.verb = Verb::join,
+                     .secret = by_secret->keys.proof,
+                     .endpoint = state.endpoint,
+                     .hostname = state.identity.hostname,
+                     .hosts = state.requested_hosts(),
+                     .founders = by_secret->founders,
+                     .is_founder = by_secret->is_founder};
+    };
+    const auto response = exchange({by_secret->addresses, verify, request}, join_timeout);
+    if (!response) return response.error();
+    if (response->identity.kind != IdentityKind::master) {
+      state.endpoint.clear();
+      state.hosts = own_hosts;
+    }
+    // The other addresses may be those of copies that only work.
+    return accept(*response, {}, is_enrolled);
+  }
+
+  const std::string& own_host(const Greeting& greeting) const {
+    return is_wildcard(options.advertise.host) ? greeting.hello.seen_as : options.advertise.host;
+  }
+
+  Result<void> accept(const Response& response, const std::vector<Endpoint>& seeds,
+                      bool is_enrolled) {
+    if (response.identity.is_revoked) return revocation_error(response.identity);
+    const IdentityKind kind = response.identity.kind;
+    state.namesake = response.namesake == state.agent ? "" : response.namesake;
+    state.seeds = texts_of(seeds);
+    state.accept(response);
     // Only a rotation waits for confirmations.
     state.confirmed_step = state.trust.authorities == state.trust.signer ? state.trust.step : 0;
     // An agent's id derives from its key. A master keeps its agent, unless that was declared gone.
-    const bool has_new_id = token->kind == IdentityKind::agent && !is_enrolled;
-    if (has_new_id || response->is_agent_gone) state.retired_agent = state.agent;
-    if (has_new_id || (token->kind == IdentityKind::master && state.agent.empty()))
+    const bool has_new_id = kind == IdentityKind::agent && !is_enrolled;
+    if (has_new_id || response.is_agent_gone) state.retired_agent = state.agent;
+    if (has_new_id || (kind == IdentityKind::master && state.agent.empty()))
       state.agent = "agent-" + state.identity.id;
-    if (token->kind != IdentityKind::master || is_enrolled) return {};
-    state.member_token = response->member_token;
-    auto written = folder.write(secrets_file, response->secrets_key);
+    if (kind != IdentityKind::master || is_enrolled) return {};
+    state.member_token = response.member_token;
+    auto written = folder.write(secrets_file, response.secrets_key);
     return written ? written : Error{written.error().code, written.error().context, Outcome::maybe};
   }
 
@@ -267,15 +321,11 @@ struct Enroller {
   }
 
   Result<Response> ask_masters(const Token& token) {
-    const auto shown = std::make_shared<SharedCertificates>();
-    shown->set({state.certificate, key, state.certificate});
-    Runtime runtime = Runtime::threads({.security = Tls{shown}, .deliver_on_node_thread = true});
-    runtime::Host& host = runtime.host();
     const auto verify = [&](const Greeting& greeting) -> Result<void> {
-      auto verified = verify_for_token(greeting, token.fingerprint, host.wall_now());
+      auto verified = verify_for_token(greeting, token.fingerprint, wall_now());
       if (!verified || state.trust.authorities.empty() ||
           state.origin == net::fingerprint_of(greeting.hello.roots.front().certificate) ||
-          verify_for_holder(greeting, {.authorities = state.trust.authorities}, host.wall_now())) {
+          verify_for_holder(greeting, {.authorities = state.trust.authorities}, wall_now())) {
         if (verified) state.origin = net::fingerprint_of(greeting.hello.roots.front().certificate);
         return verified;
       }
@@ -284,8 +334,7 @@ struct Enroller {
                                             "`cluster leave` first, or use another directory"};
     };
     const auto request = [&](const Greeting& greeting) {
-      const std::string& own =
-          is_wildcard(options.advertise.host) ? greeting.hello.seen_as : options.advertise.host;
+      const std::string& own = own_host(greeting);
       if (token.kind == IdentityKind::master && state.endpoint.empty())
         set_endpoint({own, options.advertise.port});
       // The node corrects this guess once its agent has registered.
@@ -298,17 +347,28 @@ struct Enroller {
                      .hosts = state.requested_hosts(),
                      .agent = token.kind == IdentityKind::master ? state.agent : ""};
     };
-    return Channel(host).ask(
-        {token.addresses, verify, request, host.now() + options.timeout, true});
+    return exchange({.masters = token.addresses,
+                     .verify = verify,
+                     .request = request,
+                     .waits_for_leader = true},
+                    options.timeout > Duration() ? options.timeout : join_timeout);
+  }
+
+  Result<Response> exchange(Exchange asked, Duration timeout) const {
+    const auto shown = std::make_shared<SharedCertificates>();
+    shown->set({state.certificate, key, state.certificate});
+    Runtime runtime = Runtime::threads({.security = Tls{shown}, .deliver_on_node_thread = true});
+    asked.deadline = runtime.host().now() + timeout;
+    return Channel(runtime.host()).ask(asked, options.cancel);
   }
 };
 
 Result<void> check_enrollment(const std::string& directory, const Enrollment& options) {
   if (directory.empty()) return invalid("an enrollment needs a directory");
-  if (std::ranges::count(std::array{options.create, !options.token.empty(), !options.adopt.empty()},
-                         true) != 1) {
-    return invalid("an enrollment needs exactly one of `create`, `token` and `adopt`");
-  }
+  const std::array ways{options.create, !options.token.empty(), !options.adopt.empty(),
+                        !options.secret.empty()};
+  if (std::ranges::count(ways, true) != 1)
+    return invalid("an enrollment needs exactly one of `create`, `token`, `adopt` and `secret`");
   for (const std::string& host : options.hosts) {
     if (!net::is_certifiable_host(host))
       return invalid("'" + host + "' is no host: write a name or an address, without a port");
@@ -318,9 +378,8 @@ Result<void> check_enrollment(const std::string& directory, const Enrollment& op
   return problem.empty() ? Result<void>() : invalid(std::move(problem));
 }
 
-}  // namespace
-
-Result<void> enroll(const std::string& directory, const Enrollment& options) {
+Result<void> enroll_locked(const std::string& directory, const Enrollment& options,
+                           const SecretJoin* by_secret) {
   if (auto valid = check_enrollment(directory, options); !valid) return valid;
   const Folder folder(directory);
   std::error_code ignored;
@@ -339,12 +398,25 @@ Result<void> enroll(const std::string& directory, const Enrollment& options) {
                                             : net::describe_errno(number))};
   }
   const bool had_key = folder.has(key_file);
-  auto done = Enroller{directory, folder, options}.run();
+  auto done = Enroller{directory, folder, options, by_secret}.run();
   if (!done && done.error().outcome == Outcome::not_applied && !had_key && !created.empty()) {
     std::filesystem::remove_all(folder.path(), ignored);
     for (const auto& path : created) std::filesystem::remove(path, ignored);
   }
   return done;
+}
+
+}  // namespace
+
+Result<void> enroll(const std::string& directory, const Enrollment& options) {
+  if (!options.secret.empty() || !options.peers.empty())
+    return invalid("only `Node::open` takes a `secret` and `peers`; others join with a token");
+  return enroll_locked(directory, options, nullptr);
+}
+
+Result<void> enroll(const std::string& directory, const Enrollment& options,
+                    const SecretJoin& by_secret) {
+  return enroll_locked(directory, options, &by_secret);
 }
 
 }  // namespace cluster::pki

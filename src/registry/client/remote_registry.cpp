@@ -80,6 +80,7 @@ void RemoteRegistry::stop() {
   std::shared_ptr<SessionBook> own;
   {
     std::lock_guard lock(mutex_);
+    if (stopped_) return;
     own = core_.take_session();
   }
   if (own) {
@@ -101,6 +102,11 @@ void RemoteRegistry::stop() {
   runtime::run_on_node(host_, [this] { alarm_.reset(); });
   members.reset();
   tell(effects);
+}
+
+void RemoteRegistry::set_members(std::vector<Endpoint> members) {
+  const std::lock_guard lock(mutex_);
+  if (!stopped_) members_->set_masters(std::move(members));
 }
 
 void RemoteRegistry::tell(Effects& effects) {

@@ -57,6 +57,7 @@ class RemoteRegistry final : public Backend, public std::enable_shared_from_this
   Op<Revision> mark();
   // Sends one request to any member that answers. `timeout` 0: the client's own.
   Op<wire::AdminBody> ask(wire::AdminBody question, Duration timeout);
+  void set_members(std::vector<Endpoint>);  // The list is not empty.
   const RegistryClientOptions& options() const { return options_; }
 
  private:

@@ -106,12 +106,36 @@ Bytes encode(const Contact& contact) {
   out.byte(version);
   out.fixed(contact.copy.value());
   out.number(contact.node.value());
+  out.text(contact.endpoint.host);
+  out.number(contact.endpoint.port);
+  out.number(contact.version);
   return bytes_of(out);
 }
 
 Result<Contact> decode_contact(ByteView bytes) {
   return decode<Contact>("the contact of a copy", bytes, [](ByteReader& in) {
-    return Contact{.copy = CopyId(in.fixed()), .node = NodeId(in.number())};
+    Contact contact{.copy = CopyId(in.fixed()), .node = NodeId(in.number())};
+    contact.endpoint.host = in.text();
+    const std::uint64_t port = in.number();
+    contact.endpoint.port = static_cast<std::uint16_t>(port > UINT16_MAX ? in.fail() : port);
+    contact.version = number32(in);
+    return contact;
+  });
+}
+
+Bytes encode_versions(const std::vector<std::uint32_t>& versions) {
+  ByteWriter out;
+  out.byte(version);
+  out.number(versions.size());
+  for (const std::uint32_t one : versions) out.number(one);
+  return bytes_of(out);
+}
+
+Result<std::vector<std::uint32_t>> decode_versions(ByteView bytes) {
+  return decode<std::vector<std::uint32_t>>("the versions of pieces", bytes, [](ByteReader& in) {
+    std::vector<std::uint32_t> versions;
+    for (std::size_t left = in.count(); left > 0; --left) versions.push_back(number32(in));
+    return versions;
   });
 }
 

@@ -18,6 +18,7 @@ Bytes encode(const WorkSpec&);
 std::string problem_of(const WorkSpec&);
 Bytes encode_provided(const std::vector<WorkSpec>&);
 Bytes encode(const Table&);
+Bytes encode_versions(const std::vector<std::uint32_t>&);
 Bytes encode(const Report&);
 
 Result<Member> decode_member(ByteView);
@@ -25,6 +26,7 @@ Result<Contact> decode_contact(ByteView);
 Result<WorkSpec> decode_spec(ByteView);
 Result<std::vector<WorkSpec>> decode_provided(ByteView);
 Result<Table> decode_table(ByteView);
+Result<std::vector<std::uint32_t>> decode_versions(ByteView);
 Result<Report> decode_report(ByteView);
 
 }  // namespace cluster::work

@@ -32,7 +32,8 @@ class Members {
       places_.emplace(id, static_cast<int>(members_.size()));
       members_.push_back({.attributes = member.attributes,
                           .capacity = member.capacity,
-                          .is_leaving = member.is_leaving});
+                          .is_leaving = member.is_leaving,
+                          .version = view.version_of(id)});
     }
   }
 
@@ -106,11 +107,31 @@ class Coordinator::Draft {
     }
     next_.waits = plan.waits;
     for (auto& [why, pieces] : failed_) next_.waits.push_back({.pieces = pieces, .why = why});
-    if (next_ == kind_.table) return std::nullopt;
-    return Change{.kind = name_, .table = std::move(next_), .was = kind_.table_modified};
+    std::vector<std::uint32_t> versions = next_versions();
+    if (versions == kind_.versions) versions.clear();
+    if (next_ == kind_.table && versions.empty()) return std::nullopt;
+    return Change{name_, std::move(next_), kind_.table_modified, std::move(versions)};
   }
 
  private:
+  std::uint32_t version_of(std::uint32_t piece) const {
+    const Row& row = next_.rows[piece];
+    return std::max({piece < kind_.versions.size() ? kind_.versions[piece] : 0,
+                     view_.version_of(row.owner), view_.version_of(row.successor)});
+  }
+
+  // A withdrawn piece keeps its version, because its data may outlast it.
+  std::vector<std::uint32_t> next_versions() const {
+    std::vector<std::uint32_t> versions = kind_.versions;
+    for (std::uint32_t piece = 0; piece < next_.rows.size(); ++piece) {
+      const std::uint32_t now = version_of(piece);
+      if (now == 0) continue;
+      if (versions.size() <= piece) versions.resize(piece + 1);
+      versions[piece] = now;
+    }
+    return versions;
+  }
+
   void note_failures() {
     for (const auto& [member, report] : kind_.reports) {
       for (const Report::Failed& failed : report.failed) {
@@ -176,6 +197,7 @@ class Coordinator::Draft {
   PlanPiece to_piece(std::uint32_t piece) const {
     const Row& row = next_.rows[piece];
     PlanPiece to{.owner = members_.place(row.owner), .successor = members_.place(row.successor)};
+    to.version = version_of(piece);
     const Report::Held* held = kind_.held_by(row.owner, piece, row.token);
     if (!row.owner) {
       to.phase = Phase::waiting;

@@ -24,6 +24,7 @@ class Coordinator {
     std::string kind;
     Table table;
     Revision was;  // The table may replace only this revision of the old one.
+    std::vector<std::uint32_t> versions{};  // Empty: they stay as they are.
   };
 
   // Returns the tables to write.

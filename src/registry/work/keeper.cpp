@@ -29,7 +29,8 @@ Keeper::Keeper(Registry& registry, WorkOptions options, std::shared_ptr<CallPort
       host_(registry::RegistryAccess::host(registry)),
       logger_(host_.logger().with_part("work")),
       options_(named(std::move(options), host_.random_seed())),
-      exchange_(std::make_shared<Exchange>(host_, std::move(port), options_.member)) {}
+      exchange_(
+          std::make_shared<Exchange>(host_, std::move(port), options_.member, options_.space)) {}
 
 void Keeper::begin() {
   auto on_news = [weak = weak_from_this()](Result<registry::Follower::News> news) {

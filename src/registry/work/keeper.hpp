@@ -135,6 +135,7 @@ class Keeper : public std::enable_shared_from_this<Keeper> {
   void write_own_rows();
   void coordinate(Time now);
   Member own_row() const;
+  Contact own_contact() const;
   void write(Writer Keeper::*writer, Transaction);
   void on_written(Writer Keeper::*writer, const Result<TransactionResult>&);
   void tell(Watcher&);

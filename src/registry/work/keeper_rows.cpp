@@ -19,10 +19,10 @@ constexpr std::size_t provided_specs_max = 100;
 
 class Batch {
  public:
-  bool has_room_for(const Bytes& value) const {
+  bool has_room_for(const Bytes& value, std::size_t more_bytes = 0) const {
     return writes_.then.empty() ||
            (std::max(writes_.then.size(), writes_.when.size()) < write_rows_max &&
-            bytes_ + value.size() <= write_bytes_max);
+            bytes_ + value.size() + more_bytes <= write_bytes_max);
   }
   void put(std::string key, Bytes value, LeaseId lease = {}) {
     bytes_ += value.size();
@@ -266,16 +266,25 @@ Member Keeper::own_row() const {
   return row;
 }
 
+Contact Keeper::own_contact() const {
+  Contact contact = exchange_->contact();
+  contact.version = options_.version;
+  if (!contact.copy || !registry_->is_member()) return contact;
+  contact.node = registry_->log().self();
+  for (const MemberInfo& member : registry_->log().members().members) {
+    if (member.id == contact.node) contact.endpoint = member.endpoint;
+  }
+  return contact;
+}
+
 void Keeper::write_own_rows() {
   if (!has_view_ || !session_ || !own_writer_.is_free(view_)) return;
   Batch batch;
   const Member* known = view_.member(self_);
   const Member row = own_row();
   if (!known || *known != row) batch.put(member_key(self_), encode(row), self_);
-  if (const auto copy = exchange_->id(); copy && !known) {
-    const Contact contact{.copy = *copy, .node = registry_->log().self()};
+  if (const Contact contact = known ? Contact() : own_contact(); contact != Contact())
     batch.put(contact_key(self_), encode(contact), self_);
-  }
   const KindView nothing{};
   for (auto& [name, offer] : offers_) {
     if (!offer.declared) continue;
@@ -317,13 +326,15 @@ void Keeper::coordinate(Time now) {
   Batch batch;
   for (Coordinator::Change& change : coordinator_.decide(now, view_)) {
     Bytes value = encode(change.table);
-    if (!batch.has_room_for(value)) {
+    Bytes versions = change.versions.empty() ? Bytes() : encode_versions(change.versions);
+    if (!batch.has_room_for(value, versions.size())) {
       has_changed_ = true;  // The rest follows in the next transaction.
       break;
     }
     const std::string key = table_key(change.kind);
     batch.expect(key, change.was);
     batch.put(key, std::move(value));
+    if (!versions.empty()) batch.put(versions_key(change.kind), std::move(versions));
   }
   if (!batch.empty()) write(&Keeper::table_writer_, batch.take());
 }

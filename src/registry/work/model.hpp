@@ -1,10 +1,11 @@
 // The rows by which the copies of a program coordinate their work. They are stored under "work/":
 //
 //   work/member/LEASE        a copy that takes part; goes with its lease, as its reports do
-//   work/contact/LEASE       where that copy takes calls; 1.1.0 ignores this row
+//   work/contact/LEASE       its version, and where it takes calls; 1.1.0 ignores this row
 //   work/spec/KIND           how much of a kind there is
 //   work/provided/KIND       the specifications that copies have provided, the newest last
 //   work/table/KIND          the owners of the pieces: written by the coordinator
+//   work/versions/KIND       the newest version that each piece has had: written with the table
 //   work/report/LEASE/KIND   what a copy has of a kind: written by that copy
 //
 // A copy is identified by its lease: after losing the lease it returns as another member.
@@ -37,8 +38,10 @@ struct Member {
 using CopyId = Id<struct CopyTag>;  // Identifies one `Work`, whichever lease it has.
 
 struct Contact {
-  CopyId copy;
-  NodeId node;
+  CopyId copy;  // 0: it takes no calls.
+  NodeId node;  // 0: its node is no member.
+  Endpoint endpoint{};
+  std::uint32_t version = 0;  // See `WorkOptions`.
 
   friend bool operator==(const Contact&, const Contact&) = default;
 };

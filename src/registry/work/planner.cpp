@@ -4,6 +4,8 @@
 #include <functional>
 #include <limits>
 #include <numeric>
+#include <optional>
+#include <set>
 #include <tuple>
 
 #include "base/check.hpp"
@@ -81,7 +83,9 @@ class KindPlanner {
                        .first->second;
       seat.is_open = kind.offers[i] && !members[i].is_leaving;
       seat.is_leaving = members[i].is_leaving;
+      seat.version = members[i].version;
       if (seat.is_open) open_.push_back(i);
+      if (seat.is_open) newest_ = std::max(newest_, seat.version);
       if (kind.offers[i]) ++offering_;
     }
     value_shares_.resize(values.size());
@@ -121,6 +125,7 @@ class KindPlanner {
   struct Seat {
     bool is_open = false;  // It may get more pieces.
     bool is_leaving = false;
+    std::uint32_t version = 0;
     std::size_t value = 0;   // Index of its value of the attribute that the kind is spread over.
     std::int64_t room = 0;   // How many more pieces fit.
     std::int64_t used = 0;   // Pieces that run here, including those that will leave.
@@ -164,10 +169,11 @@ class KindPlanner {
   }
 
   // Returns the member that should get the next piece.
-  int best(int avoided) const {
+  int best(int avoided, std::uint32_t version) const {
     int best = nobody;
     for (std::size_t i : open_) {
-      if (seats_[i].room <= 0 || static_cast<int>(i) == avoided) continue;
+      if (seats_[i].room <= 0 || static_cast<int>(i) == avoided || seats_[i].version < version)
+        continue;
       if (best == nobody || load(i) < load(static_cast<std::size_t>(best))) {
         best = static_cast<int>(i);
       }
@@ -196,10 +202,21 @@ class KindPlanner {
                              " that must offer to run it before any is started");
     }
     std::uint32_t without_room = 0;
+    std::uint32_t too_new = 0;
+    std::uint32_t needed = 0;
+    std::optional<std::uint32_t> full_from;  // No member with at least this version has room.
     for (std::uint32_t piece : waiting) {
-      int to = without_room > 0 ? nobody : best(kind_.pieces[piece].avoided);
-      if (to == nobody) to = best(nobody);
+      const PlanPiece& planned = kind_.pieces[piece];
+      if (planned.version > newest_) {
+        ++too_new;
+        needed = std::max(needed, planned.version);
+        continue;
+      }
+      const bool has_room = !full_from || planned.version < *full_from;
+      int to = has_room ? best(planned.avoided, planned.version) : nobody;
+      if (to == nobody && has_room) to = best(nobody, planned.version);
       if (to == nobody) {
+        if (has_room) full_from = planned.version;
         ++without_room;
         continue;
       }
@@ -208,6 +225,8 @@ class KindPlanner {
       ++on_their_way_;
     }
     if (without_room > 0) wait(without_room, why_no_room());
+    wait(too_new, "it has run on version " + std::to_string(needed) +
+                      ", and the newest copy that offers to run it has " + std::to_string(newest_));
   }
 
   std::string why_no_room() const {
@@ -244,8 +263,9 @@ class KindPlanner {
         // A piece that is still starting does not count towards the limit of moves.
         const bool is_free = kind_.pieces[piece].phase == Phase::starting;
         if (budget_ <= 0 && !is_free) break;
-        const int to = best(nobody);
-        if (to == nobody && !open_.empty()) {
+        const std::uint32_t version = kind_.pieces[piece].version;
+        const int to = best(nobody, version);
+        if (to == nobody && !open_.empty() && version <= newest_) {
           ++stay;
           continue;
         }
@@ -257,17 +277,17 @@ class KindPlanner {
   }
 
   // Among the members with one value of the attribute: the one to take a piece from, and the one to
-  // give it to.
+  // give it to. The first has at most this version, and the second at least.
   struct Ends {
     int fullest = nobody;
     int emptiest = nobody;
   };
-  std::vector<Ends> ends_by_value() const {
+  std::vector<Ends> ends_by_value(std::uint32_t version) const {
     std::vector<Ends> ends(value_shares_.size());
     for (std::size_t i : open_) {
       Ends& of = ends[seats_[i].value];
-      const bool can_give = !seats_[i].movable.empty();
-      const bool can_take = seats_[i].room > 0;
+      const bool can_give = !seats_[i].movable.empty() && seats_[i].version <= version;
+      const bool can_take = seats_[i].room > 0 && seats_[i].version >= version;
       if (can_give &&
           (of.fullest == nobody || load(i) > load(static_cast<std::size_t>(of.fullest)))) {
         of.fullest = static_cast<int>(i);
@@ -281,9 +301,13 @@ class KindPlanner {
   }
 
   void balance() {
-    for (bool goes_on = true; goes_on && budget_ > 0;) {
-      const std::vector<Ends> ends = ends_by_value();
-      goes_on = move_between_values(ends) || move_within_values(ends);
+    std::set<std::uint32_t> versions;
+    for (const std::size_t i : open_) versions.insert(seats_[i].version);
+    const auto move_up_to = [this](std::uint32_t version) {
+      const std::vector<Ends> ends = ends_by_value(version);
+      return move_between_values(ends) || move_within_values(ends);
+    };
+    while (budget_ > 0 && std::ranges::any_of(versions, move_up_to)) {
     }
   }
 
@@ -292,7 +316,8 @@ class KindPlanner {
     std::vector<std::uint32_t>& movable = seat(from).movable;
     for (std::size_t i = movable.size(); i-- > 0;) {
       const std::uint32_t piece = movable[i];
-      if (kind_.pieces[piece].avoided == to) continue;
+      if (kind_.pieces[piece].avoided == to || kind_.pieces[piece].version > seat(to).version)
+        continue;
       movable.erase(movable.begin() + static_cast<std::ptrdiff_t>(i));
       move(from, piece, to);
       return true;
@@ -307,7 +332,7 @@ class KindPlanner {
       if (one == nobody) continue;
       if (from == nobody || value_shares_[value] > value_shares_[seat(from).value]) from = one;
     }
-    const int to = best(nobody);
+    const int to = from == nobody ? nobody : best(nobody, seat(from).version);
     if (from == nobody || to == nobody) return false;
     const bool is_better = value_shares_[seat(from).value] > value_shares_[seat(to).value] + 1;
     return is_better && exchange(from, to);
@@ -331,6 +356,7 @@ class KindPlanner {
   std::vector<std::int64_t>& totals_;  // Pieces of all kinds, indexed by member.
   std::vector<Seat> seats_;            // Indexed by member.
   std::vector<std::size_t> open_;
+  std::uint32_t newest_ = 0;  // The highest version among `open_`.
   std::size_t offering_ = 0;
   std::vector<std::int64_t> value_shares_;
   std::int64_t on_their_way_ = 0;

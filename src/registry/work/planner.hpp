@@ -25,6 +25,7 @@ struct PlanMember {
   std::map<std::string, std::string> attributes;
   Resources capacity;
   bool is_leaving = false;
+  std::uint32_t version = 0;
 };
 
 struct PlanPiece {
@@ -39,7 +40,8 @@ struct PlanPiece {
   Phase phase = Phase::waiting;
   int owner = nobody;
   int successor = nobody;
-  int avoided = nobody;  // The member where it failed last.
+  int avoided = nobody;       // The member where it failed last.
+  std::uint32_t version = 0;  // It may go only to members that have at least this one.
 };
 
 struct PlanKind {

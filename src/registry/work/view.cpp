@@ -14,6 +14,7 @@ constexpr ByteView contact_part = "contact/";
 constexpr ByteView spec_part = "spec/";
 constexpr ByteView provided_part = "provided/";
 constexpr ByteView table_part = "table/";
+constexpr ByteView versions_part = "versions/";
 constexpr ByteView report_part = "report/";
 constexpr std::size_t lease_size = 16;
 
@@ -26,7 +27,16 @@ LeaseId lease_of(ByteView text) {
 
 // Identifies the row that a key refers to.
 struct Place {
-  enum class Of { nothing, member, contact, spec, provided, table, report } of = Of::nothing;
+  enum class Of {
+    nothing,
+    member,
+    contact,
+    spec,
+    provided,
+    table,
+    versions,
+    report
+  } of = Of::nothing;
   LeaseId member;
   std::string kind;
 };
@@ -49,6 +59,7 @@ Place place_of(ByteView key) {
   if (take(spec_part)) return {Place::Of::spec, {}, std::string(key)};
   if (take(provided_part)) return {Place::Of::provided, {}, std::string(key)};
   if (take(table_part)) return {Place::Of::table, {}, std::string(key)};
+  if (take(versions_part)) return {Place::Of::versions, {}, std::string(key)};
   if (!take(report_part) || key.size() <= lease_size || key[lease_size] != '/') return {};
   const LeaseId member = lease_of(key.substr(0, lease_size));
   if (!member) return {};
@@ -69,6 +80,9 @@ std::string provided_key(const std::string& kind) {
 }
 std::string table_key(const std::string& kind) {
   return key_prefix + std::string(table_part) + kind;
+}
+std::string versions_key(const std::string& kind) {
+  return key_prefix + std::string(versions_part) + kind;
 }
 std::string report_key(LeaseId member, const std::string& kind) {
   return key_prefix + std::string(report_part) + hex_of(member.value()) + "/" + kind;
@@ -129,6 +143,9 @@ void View::put(const KeyValue& row, const Logger& logger) {
       kind.table_modified = row.modified;
       break;
     }
+    case Place::Of::versions:
+      take(decode_versions(row.value.view()), kinds_[place.kind].versions);
+      break;
     case Place::Of::report: {
       KindView& kind = kinds_[place.kind];
       take(decode_report(row.value.view()), kind.reports[place.member]);
@@ -154,6 +171,7 @@ void View::erase(const std::string& key) {
     kind->second.provided.clear();
     kind->second.provided_modified = {};
   }
+  if (place.of == Place::Of::versions) kind->second.versions.clear();
   if (place.of == Place::Of::report) kind->second.reports.erase(place.member);
   if (place.of == Place::Of::table) {
     kind->second.table = {};
@@ -170,6 +188,11 @@ const KindView* View::kind(const std::string& name) const {
 const Member* View::member(LeaseId id) const {
   auto found = members_.find(id);
   return found == members_.end() ? nullptr : &found->second.member;
+}
+
+std::uint32_t View::version_of(LeaseId member) const {
+  const auto found = contacts_.find(member);
+  return found == contacts_.end() ? 0 : found->second.version;
 }
 
 LeaseId View::member_named(const std::string& name) const {

@@ -18,6 +18,7 @@ std::string contact_key(LeaseId);
 std::string spec_key(const std::string& kind);
 std::string provided_key(const std::string& kind);
 std::string table_key(const std::string& kind);
+std::string versions_key(const std::string& kind);
 std::string report_key(LeaseId, const std::string& kind);
 
 struct KindView {
@@ -26,7 +27,8 @@ struct KindView {
   std::vector<WorkSpec> provided;  // Empty also if the row cannot be read.
   Revision provided_modified;
   Table table;
-  Revision table_modified;  // 0: there is no table.
+  Revision table_modified;              // 0: there is no table.
+  std::vector<std::uint32_t> versions;  // Indexed by piece; missing ones are 0.
   // A newer version wrote a row that this one cannot read, so this copy makes no decisions about
   // the kind.
   bool is_unreadable = false;
@@ -55,6 +57,7 @@ class View {
   const std::map<LeaseId, Contact>& contacts() const { return contacts_; }
   const KindView* kind(const std::string& name) const;
   const Member* member(LeaseId) const;
+  std::uint32_t version_of(LeaseId member) const;
   LeaseId member_named(const std::string&) const;  // The one that joined last; 0: there is none.
   // Returns the member that joined first, which makes the decisions; 0 if there are no members.
   LeaseId coordinator() const;

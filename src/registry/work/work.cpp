@@ -203,7 +203,8 @@ std::vector<WorkMember> Work::members() const {
                                                .kinds = {member.kinds.begin(), member.kinds.end()},
                                                .is_leaving = member.is_leaving,
                                                .is_coordinator = id == coordinator,
-                                               .is_self = id == self});
+                                               .is_self = id == self,
+                                               .version = view.version_of(id)});
     }
     std::sort(found.begin(), found.end(),
               [](const auto& a, const auto& b) { return a.first < b.first; });

@@ -53,7 +53,7 @@ Keeper::Keeper(runtime::Host& host, runtime::ListenerId listener, Log& log,
       links_(host, listener, {.secret = options_.secret, .members = key_of_members(log)}, *this),
       life_(host.random_seed() | 1),
       alarm_(host.make_alarm([this] { look(); })) {
-  alarm_->set(host.now() + look_interval);
+  alarm_->set(host.now() + (options_.policy.stable == Duration() ? Duration() : look_interval));
 }
 
 Keeper::~Keeper() { end_leaving(Error{Errc::closed, "the keeper was closed", Outcome::maybe}); }
@@ -61,7 +61,10 @@ Keeper::~Keeper() { end_leaving(Error{Errc::closed, "the keeper was closed", Out
 void Keeper::look() {
   go_on_leaving();
   if (!leaving_) keep();
-  alarm_->set(host_.now() + (leaving_ ? look_interval / 20 : look_interval));
+  // A learner that need not prove itself gets a missing vote as soon as it has caught up.
+  const bool hurries = leaving_ || (options_.policy.stable == Duration() &&
+                                    count(log_.members(), true) < options_.policy.voters);
+  alarm_->set(host_.now() + (hurries ? look_interval / 20 : look_interval));
 }
 
 bool Keeper::wants_to_know_who_is_up(const Members& members) const {

@@ -25,9 +25,10 @@ inline Op<void> pause_on(testing::Node& machine, Duration time) {
 }
 
 struct Copy {
-  // Returns null if the node cannot be opened.
+  // Returns null if the node cannot be opened. The lease is shorter than the simulated pauses.
   static std::unique_ptr<Copy> open(testing::Node& machine, const WorkSpec& spec,
-                                    const WorkHandlers& handlers) {
+                                    const WorkHandlers& handlers,
+                                    WorkOptions how = {.ttl = 800ms}) {
     const LogOptions log = machine.log_options();
     const NodeOptions options{.directory = log.directory,
                               .listen = log.listen,
@@ -37,7 +38,8 @@ struct Copy {
     auto node = Node::open_with(machine.runtime(), options, {});
     if (!node) return nullptr;
     auto copy = std::make_unique<Copy>(*std::move(node));
-    copy->work = copy->node.open_work({.member = name_of_copy(machine.index())}).value();
+    how.member = name_of_copy(machine.index());
+    copy->work = copy->node.open_work(std::move(how)).value();
     copy->shards = copy->work->provide("shard", spec, handlers).value();
     return copy;
   }

@@ -351,7 +351,7 @@ TEST_CASE("a newcomer accepts only a master of the pinned CA or of its successor
                             IdentityKind kind = IdentityKind::master) {
     const auto certificate =
         issue_certificate(&box, {.signer = signer.root.certificate, .signing_key = signer.key},
-                          {.kind = kind, .name = "1", .expires_at = first_day + 24h}, {},
+                          {.info = {.kind = kind, .name = "1", .expires_at = first_day + 24h}},
                           foreign.root.certificate, first_day);
     return Greeting{.certificate = *certificate,
                     .hello = {.now = first_day, .roots = std::move(roots)}};

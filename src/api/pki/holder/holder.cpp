@@ -290,8 +290,9 @@ bool Holder::issue_alone() {
   if (!box) return false;  // The leader may still renew it.
   IdentityInfo identity = known->identity;
   identity.expires_at = after(now, known->trust.lifetime);
-  const auto certificate = issue_certificate(box->get(), known->trust, identity,
-                                             known->requested_hosts(), known->certificate, now);
+  const auto certificate = issue_certificate(box->get(), known->trust,
+                                             {.info = identity, .hosts = known->requested_hosts()},
+                                             known->certificate, now);
   change([&](HolderState& next) {
     if (!certificate || next.trust.signer != known->trust.signer) return;
     next.certificate = *certificate;

@@ -14,8 +14,16 @@
 #include "api/pki/holder/channel.hpp"
 #include "api/pki/holder/folder.hpp"
 #include "cluster/runtime.hpp"
+#include "runtime/net/tls/shared_secret.hpp"
 
 namespace cluster::pki {
+
+// A master admits newcomers that have this secret: see `Enrollment::secret`.
+struct SharedSecret {
+  net::DerivedKeys keys;
+  std::size_t voters = 0;
+  std::string space;
+};
 
 class Holder final : public CertificateSource {
  public:
@@ -36,6 +44,12 @@ class Holder final : public CertificateSource {
   const Folder& folder() const { return folder_; }
   std::shared_ptr<const HolderState> state() const;
   std::string problem() const;  // Why the last update failed; empty if it succeeded.
+
+  // It is set before the node serves, and is null if there is none.
+  std::shared_ptr<const SharedSecret> shared_secret() const { return shared_secret_; }
+  void set_shared_secret(std::shared_ptr<const SharedSecret> secret) {
+    shared_secret_ = std::move(secret);
+  }
 
   // These block; see `Credentials`.
   Result<void> refresh(Duration timeout);
@@ -78,6 +92,7 @@ class Holder final : public CertificateSource {
   const std::string key_;
   const std::shared_ptr<SharedCertificates> certificates_ = std::make_shared<SharedCertificates>();
   Runtime runtime_;
+  std::shared_ptr<const SharedSecret> shared_secret_;
   std::mutex file_mutex_;
   mutable std::mutex mutex_;  // Guards the next five, and is never held during IO.
   std::shared_ptr<const HolderState> state_;

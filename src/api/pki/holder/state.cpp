@@ -119,6 +119,16 @@ Result<void> verify_for_token(const Greeting& greeting, const std::string& finge
   return verified;
 }
 
+Result<void> verify_for_secret(const Greeting& greeting, const std::string& signer, WallTime now) {
+  const Response& hello = greeting.hello;
+  if (hello.roots.empty()) return verify_for_token(greeting, {}, now);
+  if (is_endorsed(signer, hello.roots.front(), hello.endorsement))
+    return verify_for_token(greeting, net::fingerprint_of(hello.roots.front().certificate), now);
+  return Error{Errc::permission, "the cluster at " + to_string(greeting.endpoint) +
+                                     (hello.endorsement.empty() ? " admits no copies by a secret"
+                                                                : " has another secret")};
+}
+
 Result<void> verify_for_holder(const Greeting& greeting, const Trust& trust, WallTime now) {
   std::string authorities = trust.authorities;
   if (!net::is_issued_by(greeting.certificate, authorities)) {

@@ -56,6 +56,8 @@ struct Greeting {
 
 // These fail unless the peer is a master of the cluster that the token or the trust describes.
 Result<void> verify_for_token(const Greeting&, const std::string& fingerprint, WallTime now);
+// `signer` is the certificate of the key that the shared secret gives.
+Result<void> verify_for_secret(const Greeting&, const std::string& signer, WallTime now);
 Result<void> verify_for_holder(const Greeting&, const Trust&, WallTime now);
 
 Error revocation_error(const IdentityInfo&);

@@ -3,7 +3,9 @@
 #include <variant>
 
 #include "api/model/api_setting.hpp"
+#include "api/model/caller.hpp"
 #include "api/wire/member_messages.hpp"
+#include "master/authority/documents.hpp"
 #include "master/operator/migration/permissions.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "registry/client/remote_keys.hpp"
@@ -26,8 +28,35 @@ std::string namespace_of(const wire::WatchKeys& watch) {
   return request ? request->space : std::string();
 }
 
+// Leases belong to no namespace, but only those who read their keys know their ids.
+bool stays_in(const std::string& space, const wire::AskKeys& ask) {
+  const auto command = registry::decode_key_command(ask.command);
+  if (!command) return false;
+  const auto is = [&]<class... Body>() {
+    return (std::holds_alternative<Body>(command->body) || ...);
+  };
+  return is.operator()<registry::GrantLease, registry::KeepAlive, registry::RevokeLease>() ||
+         (is.operator()<PutKey, DeleteKeys, Transaction>() && command->space == space);
+}
+
+bool stays_in(const std::string& space, const wire::WatchKeys& watch) {
+  const auto request = registry::decode_key_watch_request(watch.what.view());
+  return request && request->space == space;
+}
+
+// Returns the namespace of a copy that only works.
+std::optional<std::string> work_space_of(const ClusterState& state, const Caller& caller) {
+  constexpr std::string_view prefix = "agent:agent-";
+  if (!caller.name.starts_with(prefix)) return std::nullopt;
+  const auto identity = documents::identities.find(state, caller.name.substr(prefix.size()));
+  return identity && !identity->info.is_revoked ? identity->space : std::nullopt;
+}
+
 template <class Use>
 RequestNeeds needs_for_keys(const Context& context, const Use& use) {
+  if (const auto space = work_space_of(context.state, context.request.caller);
+      space && stays_in(*space, use))
+    return {.what = "use keys"};
   if (!namespace_of(use).starts_with(api_namespace_prefix)) return needs("use keys", Right::keys);
   if (const auto* ask = context.request.body.get_if<wire::AskKeys>()) {
     RequestNeeds copy{.what = "copy the records of an API",

@@ -12,8 +12,11 @@
 #include "cluster/credentials.hpp"
 #include "cluster/node_setup.hpp"
 #include "cluster/text.hpp"
+#include "node/features/ca/secret_enrollment.hpp"
 #include "runtime/net/socket.hpp"
 #include "runtime/net/threads/thread.hpp"
+#include "runtime/net/tls/certificates.hpp"
+#include "runtime/peer_names.hpp"
 
 namespace cluster::node {
 namespace {
@@ -23,6 +26,15 @@ constexpr Duration absent_member_interval = std::chrono::seconds(2);
 constexpr Duration absent_member_timeout = std::chrono::seconds(1);
 constexpr Duration first_warning_delay = std::chrono::seconds(10);
 constexpr Duration warning_interval = std::chrono::minutes(10);
+constexpr Duration secret_enrollment_timeout = std::chrono::minutes(10);
+constexpr Duration voters_look_interval = std::chrono::milliseconds(5);
+
+bool uses_secret(const Enrollment& how) { return !how.secret.empty() || !how.peers.empty(); }
+
+std::optional<std::string> work_space_of(const pki::Holder& holder) {
+  const auto facts = net::describe_certificate(holder.state()->certificate);
+  return facts ? runtime::work_space_in(facts->names) : std::nullopt;
+}
 
 Result<void> check_kind(IdentityKind kind, const NodeOptions& options) {
   if (kind == IdentityKind::user)
@@ -71,7 +83,10 @@ Result<void> enroll_node(const NodeOptions& options, const Logger& logger) {
 void complete_options(NodeOptions& options, const pki::Holder& holder) {
   const auto state = holder.state();
   options.is_member = state->identity.kind == IdentityKind::master;
-  if (!options.is_member && !options.agent) options.agent.emplace();
+  if (!options.is_member && !options.agent) {
+    if (work_space_of(holder)) return;
+    options.agent.emplace();
+  }
   // A master's agent can take a new id after it was declared gone.
   if (!options.is_member && !state->agent.empty())
     options.agent->initial_id = AgentId(state->agent);
@@ -86,6 +101,11 @@ void complete_options(NodeOptions& options, const pki::Holder& holder) {
   // Only an enrollment founds a cluster, and its certificates are in the directory.
   if (options.log.founding_note_directory.empty())
     options.log.founding_note_directory = holder.folder().path();
+  if (uses_secret(options.enrollment)) {
+    options.members.stable = {};
+    if (const auto own = parse_endpoint(state->endpoint))
+      options.listen = listen_address_of(options, *own);
+  }
   if (state->is_founding) options.formation = Formation::single();
   const auto directory = NodeDirectory::inspect(options.directory);
   if (!directory || !directory->is_new) return;
@@ -114,9 +134,18 @@ Result<std::unique_ptr<NodeIdentity>> EnrolledNode::open(runtime::Host& host,
                            " are managed by its cluster, so its node needs a runtime of its own, "
                            "without other `security` (--certs, --insecure)"};
   if (holder ? holder->folder().path() != folder.path() : !is_free) return is_taken;
+  const Duration timeout = options.enrollment.timeout;
+  const Time deadline = host.now() + (timeout > Duration() ? timeout : secret_enrollment_timeout);
+  std::shared_ptr<const pki::SharedSecret> secret;
+  if (uses_secret(options.enrollment)) {
+    auto opened = open_shared_secret(options);
+    if (!opened) return std::move(opened).error();
+    secret = *std::move(opened);
+  }
   if (options.enrollment) {
-    if (auto done = enroll_node(options, host.logger().with_part("node")); !done)
-      return std::move(done).error();
+    auto done = secret ? enroll_by_secret(host, options, *secret, deadline)
+                       : enroll_node(options, host.logger().with_part("node"));
+    if (!done) return std::move(done).error();
   }
   if (!holder) {
     auto opened = pki::Holder::open(folder);
@@ -126,6 +155,7 @@ Result<std::unique_ptr<NodeIdentity>> EnrolledNode::open(runtime::Host& host,
     if (!is_free) return is_taken;
   }
   holder->reload();
+  holder->set_shared_secret(std::move(secret));
   for (const Peer& moved : options.log.addresses) holder->add_master(moved.endpoint);
   if (const auto known = holder->state(); known->identity.kind == IdentityKind::master)
     holder->ask_if_revoked(known->masters(), absent_member_timeout);
@@ -134,12 +164,19 @@ Result<std::unique_ptr<NodeIdentity>> EnrolledNode::open(runtime::Host& host,
   if (identity.is_revoked) return pki::revocation_error(identity);
   complete_options(options, *holder);
   return std::unique_ptr<NodeIdentity>(
-      std::make_unique<EnrolledNode>(host, std::move(holder), options));
+      std::make_unique<EnrolledNode>(host, std::move(holder), options, deadline));
 }
 
 EnrolledNode::EnrolledNode(runtime::Host& host, std::shared_ptr<pki::Holder> holder,
-                           NodeOptions& options)
-    : host_(host), holder_(std::move(holder)), address_(*holder_, options) {
+                           NodeOptions& options, Time deadline)
+    : host_(host),
+      holder_(std::move(holder)),
+      only_works_(work_space_of(*holder_).has_value()),
+      space_(work_space_of(*holder_).value_or(options.enrollment.space)),
+      founders_(uses_secret(options.enrollment) ? count_founders(options) : 0),
+      founding_deadline_(deadline),
+      cancel_(options.enrollment.cancel),
+      address_(*holder_, options) {
   if (options.agent) address_.correct(options.agent->advertise, host.logger().with_part("node"));
 }
 
@@ -156,6 +193,30 @@ std::string EnrolledNode::moved_to() const {
 }
 
 AgentId EnrolledNode::retired_agent() const { return AgentId(holder_->state()->retired_agent); }
+
+std::vector<Endpoint> EnrolledNode::masters() const { return holder_->state()->masters(); }
+
+std::string EnrolledNode::problem() const { return holder_->problem(); }
+
+Result<void> EnrolledNode::revoke(Duration timeout) { return holder_->revoke(timeout); }
+
+// Until then, one lost disk would lose what the cluster has acknowledged.
+Result<void> EnrolledNode::await_voters(const std::function<NodeStatus()>& status) {
+  if (only_works_ || founders_ < 3) return {};
+  for (NodeStatus now = status(); now.voters < 2; now = status()) {
+    if (now.state == NodeState::failed) return Error{Errc::failed, now.reason};
+    if (cancel_.stop_requested())
+      return Error{Errc::cancelled, "the wait for the other copies was cancelled"};
+    if (host_.now() >= founding_deadline_) {
+      return Error{Errc::timed_out,
+                   "the cluster has only one voter, and waits for the copies at its lowest "
+                   "addresses" +
+                       (now.reason.empty() ? "" : "; " + now.reason)};
+    }
+    std::this_thread::sleep_for(voters_look_interval);
+  }
+  return {};
+}
 
 void EnrolledNode::on_master(const Endpoint& own) { holder_->add_master(own); }
 

@@ -27,12 +27,18 @@ class EnrolledNode final : public NodeIdentity {
   // Enrolls if the options say so, secures the host, and completes the options. Returns null for a
   // node without such an identity. It blocks, so it must not run on the node thread.
   static Result<std::unique_ptr<NodeIdentity>> open(runtime::Host&, NodeOptions&);
-  EnrolledNode(runtime::Host&, std::shared_ptr<pki::Holder>, NodeOptions&);
+  EnrolledNode(runtime::Host&, std::shared_ptr<pki::Holder>, NodeOptions&, Time deadline);
   ~EnrolledNode() override;
 
   Endpoint advertised() const override;
   std::string moved_to() const override;
   AgentId retired_agent() const override;
+  std::vector<Endpoint> masters() const override;
+  std::string problem() const override;
+  bool only_works() const override { return only_works_; }
+  const std::string& space() const override { return space_; }
+  Result<void> revoke(Duration timeout) override;
+  Result<void> await_voters(const std::function<NodeStatus()>& status) override;
   void on_master(const Endpoint& own) override;
   Result<void> on_agent(const Agent&) override;
 
@@ -48,6 +54,11 @@ class EnrolledNode final : public NodeIdentity {
 
   runtime::Host& host_;
   std::shared_ptr<pki::Holder> holder_;
+  const bool only_works_;
+  const std::string space_;
+  const std::size_t founders_;  // 0 without a secret.
+  const Time founding_deadline_;
+  const std::stop_token cancel_;
   MasterAddress address_;
   std::function<Endpoint()> recorded_;
   std::string logged_address_;

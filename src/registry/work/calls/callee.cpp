@@ -10,13 +10,14 @@ constexpr int caller_absences_max = 30;
 
 }  // namespace
 
-Callee::Callee(runtime::Host& host, CallPort& port, CopyId self, std::function<void()> on_event)
-    : host_(host), port_(port), self_(self), on_event_(std::move(on_event)) {
-  port_.serve(self_, this);
+Callee::Callee(runtime::Host& host, CallPort& port, const Hello& self,
+               std::function<void()> on_event)
+    : host_(host), port_(port), self_(self.caller), on_event_(std::move(on_event)) {
+  port_.serve(self_, self.space, *this);
 }
 
 Callee::~Callee() {
-  port_.serve(self_, nullptr);
+  port_.stop_serving(self_);
   while (!links_.empty()) lose(links_.begin()->first, {Errc::closed, "the `Work` was destroyed"});
 }
 
@@ -119,8 +120,9 @@ void Callee::on_close(runtime::SessionId session, const Error& why) {
 void Callee::lose(runtime::SessionId session, const Error& why) {
   const auto held = links_.extract(session);
   port_.hang_up(session);
-  for (const auto& [id, call] : held.mapped().calls)
-    cancel(call, {why.code, why.context, Outcome::maybe});
+  // The order of a hash table would differ between builds, and so would a simulation.
+  const std::map<CallId, std::shared_ptr<Call>> calls(std::from_range, held.mapped().calls);
+  for (const auto& [id, call] : calls) cancel(call, {why.code, why.context, Outcome::maybe});
 }
 
 void Callee::sweep(const std::set<CopyId>& present) {

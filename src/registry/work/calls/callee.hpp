@@ -19,7 +19,7 @@ class Callee final : private CallPort::User {
   using Call = IncomingCallState;
 
   // `on_event` is called when `take_arrived` and `flush` are due.
-  Callee(runtime::Host&, CallPort&, CopyId self, std::function<void()> on_event);
+  Callee(runtime::Host&, CallPort&, const Hello& self, std::function<void()> on_event);
   ~Callee() override;  // Cancels all calls.
 
   std::vector<std::shared_ptr<Call>> take_arrived() { return std::exchange(arrived_, {}); }

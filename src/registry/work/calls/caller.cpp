@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ranges>
 #include <utility>
 
 namespace cluster::work {
@@ -38,8 +39,8 @@ Caller::Caller(runtime::Host& host, CallPort& port, Hello self, FindRoute find_r
 
 Caller::~Caller() {
   for (const auto& [copy, link] : links_) port_.hang_up(link.session);
-  while (!calls_.empty()) {
-    Call& call = *calls_.begin()->second;
+  for (const CallId id : std::set(std::from_range, std::views::keys(calls_))) {
+    Call& call = *find(id);
     end(call, Error{Errc::closed, "the `Work` was destroyed",
                     call.is_sent ? Outcome::maybe : Outcome::not_applied});
   }
@@ -67,20 +68,17 @@ void Caller::begin(const std::shared_ptr<Call>& call) {
 
 void Caller::route(Call& call) {
   if (auto why = port_.refusal()) return end(call, *std::move(why));
-  const auto failed = [&](const Error& why) {
-    why.code == Errc::unreachable ? wait(call, why.context) : end(call, why);
-  };
   auto route = find_route_(call.target);
-  if (!route) return failed(route.error());
+  if (!route && route.error().code == Errc::unreachable) return wait(call, route.error().context);
+  if (!route) return end(call, route.error());
   const CopyId copy = route->contact.copy;
   auto found = links_.find(copy);
   if (found == links_.end()) {
     Hello hello = self_;
     hello.wanted = copy;
-    const auto session = port_.dial(route->contact.node, std::move(hello), *this);
-    if (!session) return failed(session.error());
-    found = links_.emplace(copy, Link{copy, std::move(route->copy_name), *session}).first;
-    copy_of_[*session] = copy;
+    const auto session = port_.dial(route->contact, std::move(hello), *this);
+    found = links_.emplace(copy, Link{copy, std::move(route->copy_name), session}).first;
+    copy_of_[session] = copy;
   }
   call.copy = copy;
   call.piece = route->piece;

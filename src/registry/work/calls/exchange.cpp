@@ -29,16 +29,23 @@ std::optional<Error> problem_of_call(const OutgoingCallState& call) {
 
 Exchange::Sides::Sides(Exchange& of)
     : caller(of.host_, *of.port_, of.self_, of.roster_.find_route, [&of] { of.flush(); }),
-      callee(of.host_, *of.port_, of.self_.caller, [&of] { of.flush(); }),
+      callee(of.host_, *of.port_, of.self_, [&of] { of.flush(); }),
       alarm(of.host_.make_alarm([&of] { of.on_time(); })) {}
 
-Exchange::Exchange(runtime::Host& host, std::shared_ptr<CallPort> port, std::string name)
+Exchange::Exchange(runtime::Host& host, std::shared_ptr<CallPort> port, std::string name,
+                   std::string space)
     : host_(host),
       host_memory_(host.hold().memory),
       port_(std::move(port)),
       self_{.wanted = {},
             .caller = CopyId(port_ ? host.random_seed() | 1 : 0),
-            .caller_name = std::move(name)} {}
+            .caller_name = std::move(name),
+            .space = std::move(space)} {}
+
+Contact Exchange::contact() const {
+  return port_ ? Contact{.copy = self_.caller, .node = {}, .endpoint = port_->endpoint()}
+               : Contact();
+}
 
 void Exchange::begin(Roster roster) {
   roster_ = std::move(roster);

@@ -31,12 +31,12 @@ struct Roster {
 class Exchange : public std::enable_shared_from_this<Exchange> {
  public:
   // Without a port, every call fails with `unsupported`.
-  Exchange(runtime::Host&, std::shared_ptr<CallPort>, std::string name);
+  Exchange(runtime::Host&, std::shared_ptr<CallPort>, std::string name, std::string space);
 
   // Every method may be called from any thread.
   void begin(Roster);
   void end();
-  std::optional<CopyId> id() const { return port_ ? std::optional(self_.caller) : std::nullopt; }
+  Contact contact() const;  // It has the copy, and the endpoint of a node that is no member.
   void on_routes();
 
   Result<void> serve(const std::string& name, CallHandler);

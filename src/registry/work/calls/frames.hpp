@@ -20,6 +20,7 @@ struct Hello {
   CopyId wanted;
   CopyId caller;
   std::string caller_name;
+  std::string space{};  // It is not sent: certificates say where their holders may work.
 
   friend bool operator==(const Hello&, const Hello&) = default;
 };

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "replog/open.hpp"
+#include "runtime/peer_names.hpp"
 
 namespace cluster::work {
 namespace {
@@ -13,10 +13,11 @@ constexpr ByteView welcome = "welcome";
 
 }  // namespace
 
-void CallPort::open(Log& log) {
+void CallPort::open(runtime::ListenerId listener, Log* log) {
   if (is_closed_) return;
-  log_ = &log;
-  host_.transport().serve(replog::listener_of(log), runtime::Lane::calls, this);
+  listener_ = listener;
+  log_ = log;
+  host_.transport().serve(listener, runtime::Lane::calls, this);
 }
 
 void CallPort::close() {
@@ -26,8 +27,9 @@ void CallPort::close() {
     hang_up(session);
     if (end.user != nullptr) end.user->on_close(session, *refusal());
   }
-  if (Log* log = std::exchange(log_, nullptr))
-    host_.transport().serve(replog::listener_of(*log), runtime::Lane::calls, nullptr);
+  log_ = nullptr;
+  if (listener_)
+    host_.transport().serve(std::exchange(listener_, {}), runtime::Lane::calls, nullptr);
 }
 
 std::optional<Error> CallPort::refusal() const {
@@ -35,27 +37,23 @@ std::optional<Error> CallPort::refusal() const {
   return Error{Errc::closed, "the node was closed"};
 }
 
-void CallPort::serve(CopyId copy, User* callee) {
-  if (callee != nullptr) {
-    callees_[copy] = callee;
-  } else {
-    callees_.erase(copy);
-  }
+void CallPort::serve(CopyId copy, std::string space, User& callee) {
+  callees_[copy] = {&callee, std::move(space)};
 }
 
-Result<runtime::SessionId> CallPort::dial(NodeId member, Hello hello, User& caller) {
-  const auto all = log_ != nullptr ? log_->members() : cluster::Members();
-  const auto found = std::ranges::find(all.members, member, &MemberInfo::id);
-  if (found == all.members.end())
-    return Error{Errc::unreachable, "its node is no member of the log"};
+runtime::SessionId CallPort::dial(const Contact& contact, Hello hello, User& caller) {
   End end{.user = &caller, .hello = std::move(hello)};
   SessionId session;
-  if (member == log_->self()) {
+  if (callees_.contains(contact.copy)) {
     session = SessionId(--last_local_);
     end.twin = SessionId(--last_local_);
     ends_[end.twin] = {.twin = session};
   } else {
-    session = host_.transport().dial(found->endpoint, runtime::Lane::calls, *this, member);
+    // A member may have announced another address since it wrote its contact.
+    const auto all = log_ != nullptr ? log_->members() : cluster::Members();
+    const auto member = std::ranges::find(all.members, contact.node, &MemberInfo::id);
+    const Endpoint& endpoint = member != all.members.end() ? member->endpoint : contact.endpoint;
+    session = host_.transport().dial(endpoint, runtime::Lane::calls, *this, contact.node);
   }
   const End& added = ends_[session] = std::move(end);
   if (added.twin) send(session, encode(added.hello));
@@ -84,11 +82,24 @@ void CallPort::hang_up(SessionId session) {
   }));
 }
 
-void CallPort::on_open(SessionId session, const Endpoint&) {
-  if (const auto dialed = ends_.find(session); dialed != ends_.end())
-    return send(session, encode(dialed->second.hello));
+bool CallPort::may_work(SessionId session, const std::string& space) const {
+  if (ends_.at(session).twin) return true;
   const runtime::PeerIdentity& peer = host_.transport().peer(session);
-  if (peer.is_authenticated && peer.members.empty()) return host_.transport().close(session);
+  return !peer.is_authenticated || !peer.members.empty() ||
+         runtime::work_space_in(peer.names) == space;
+}
+
+void CallPort::on_open(SessionId session, const Endpoint& address) {
+  if (const auto dialed = ends_.find(session); dialed != ends_.end()) {
+    const Hello& hello = dialed->second.hello;
+    if (may_work(session, hello.space)) return send(session, encode(hello));
+    User& caller = *dialed->second.user;
+    hang_up(session);
+    return caller.on_close(session, {Errc::permission, to_string(address) + " has another space"});
+  }
+  const runtime::PeerIdentity& peer = host_.transport().peer(session);
+  if (peer.is_authenticated && peer.members.empty() && !runtime::work_space_in(peer.names))
+    return host_.transport().close(session);
   ends_[session] = {};
 }
 
@@ -109,11 +120,11 @@ void CallPort::on_first_message(SessionId session, End& end, const Bytes& messag
   }
   const auto hello = decode_hello(message.view());
   const auto callee = hello ? callees_.find(hello->wanted) : callees_.end();
-  if (callee == callees_.end()) return hang_up(session);
-  end.user = callee->second;
+  if (callee == callees_.end() || !may_work(session, callee->second.space)) return hang_up(session);
+  end.user = callee->second.user;
   end.is_open = true;
   send(session, Bytes(welcome));
-  callee->second->on_open(session, *hello);
+  end.user->on_open(session, *hello);
 }
 
 void CallPort::on_close(SessionId session, const Error& why) {

@@ -1,10 +1,12 @@
 // A node's sessions of calls. A node may have several `Work`s, so a dialer first names the copy
-// that it wants. Only members of the log are let in. Calls within the node need no socket. Node
-// thread only.
+// that it wants. Each end is a member of the log, or has a certificate for the space of the two
+// copies. Calls within the node need no socket. Node thread only, except for `endpoint`.
 #pragma once
 
 #include <map>
 #include <optional>
+#include <string>
+#include <utility>
 
 #include "cluster/log.hpp"
 #include "registry/work/calls/frames.hpp"
@@ -26,17 +28,18 @@ class CallPort final : private runtime::SessionHandler {
     virtual void on_close(SessionId, const Error& why) = 0;
   };
 
-  explicit CallPort(runtime::Host& host) : host_(host) {}
+  // `endpoint` is empty for a member.
+  CallPort(runtime::Host& host, Endpoint endpoint) : host_(host), endpoint_(std::move(endpoint)) {}
 
-  void open(Log&);  // Begins to serve on the log's listener. The log must live until `close`.
-  void close();     // Ends all sessions, for good.
+  const Endpoint& endpoint() const { return endpoint_; }
+  void open(runtime::ListenerId, Log*);  // A member's log must live until `close`.
+  void close();                          // Ends all sessions, for good.
 
   std::optional<Error> refusal() const;  // Has a value after `close`.
 
-  // Gives `callee` the sessions for this copy; null stops that.
-  void serve(CopyId, User* callee);
-  // Fails with `unreachable` if the log has no such member.
-  Result<SessionId> dial(NodeId member, Hello, User& caller);
+  void serve(CopyId, std::string space, User& callee);
+  void stop_serving(CopyId copy) { callees_.erase(copy); }
+  SessionId dial(const Contact&, Hello, User& caller);
   void send(SessionId, Bytes message);
   void hang_up(SessionId);  // Sends what is queued first. No `on_close` follows.
 
@@ -48,15 +51,23 @@ class CallPort final : private runtime::SessionHandler {
     SessionId twin{};  // The other end, if it is in this node.
   };
 
+  struct Served {
+    User* user = nullptr;
+    std::string space;
+  };
+
+  bool may_work(SessionId, const std::string& space) const;
   void on_open(SessionId, const Endpoint& peer) override;
   void on_message(SessionId, Bytes message) override;
   void on_close(SessionId, const Error& why) override;
   void on_first_message(SessionId, End&, const Bytes& message);
 
   runtime::Host& host_;
+  const Endpoint endpoint_;
+  runtime::ListenerId listener_;
   Log* log_ = nullptr;
   bool is_closed_ = false;
-  std::map<CopyId, User*> callees_;
+  std::map<CopyId, Served> callees_;
   std::map<SessionId, End> ends_;
   std::uint64_t last_local_ = UINT64_MAX;  // The transport counts its sessions upwards.
   runtime::Lifeline lifeline_;

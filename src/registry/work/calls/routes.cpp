@@ -6,7 +6,8 @@ namespace {
 Result<Route> route_to_member(const View& view, LeaseId member) {
   const std::string& name = view.member(member)->name;
   const auto contact = view.contacts().find(member);
-  if (contact != view.contacts().end()) return Route{.contact = contact->second, .copy_name = name};
+  if (contact != view.contacts().end() && contact->second.copy)
+    return Route{.contact = contact->second, .copy_name = name};
   return Error{Errc::unsupported, "the copy \"" + name +
                                       "\" takes no calls: it runs version 1.1.0, or its `Work` is "
                                       "not from `Node::open_work`"};

@@ -166,12 +166,22 @@ Result<CertificatePointer> sign_certificate(const KeyAndCertificate& authority,
   return made;
 }
 
+// Reads the number as an ECPrivateKey of RFC 5915, for which OpenSSL computes the public key.
+KeyPointer key_of_number(ByteView number) {
+  constexpr ByteView head = "\x30\x31\x02\x01\x01\x04\x20";
+  constexpr ByteView curve = "\xa0\x0a\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07";
+  const std::string der = std::string(head).append(number).append(curve);
+  const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
+  return KeyPointer(d2i_PrivateKey(EVP_PKEY_EC, nullptr, &bytes, static_cast<long>(der.size())));
+}
+
 }  // namespace
 
-Result<KeyAndCertificate> make_authority(const std::string& common_name, Validity validity) {
+Result<KeyAndCertificate> make_authority(const std::string& common_name, Validity validity,
+                                         ByteView number) {
   const OpensslUse use;
   if (!use) return Error{Errc::closed, "this process is exiting"};
-  KeyPointer key(EVP_EC_gen("P-256"));
+  const KeyPointer key = number.empty() ? KeyPointer(EVP_EC_gen("P-256")) : key_of_number(number);
   if (!key) return failed("cannot make a key");
   auto made = begin_certificate(common_name, validity, key.get());
   if (!made) return std::move(made).error();

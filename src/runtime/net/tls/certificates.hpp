@@ -31,7 +31,9 @@ struct CertificateRequest {
   Validity validity;
 };
 
-Result<KeyAndCertificate> make_authority(const std::string& common_name, Validity);
+// `key` is the private key's number in 32 bytes; empty: a random one.
+Result<KeyAndCertificate> make_authority(const std::string& common_name, Validity,
+                                         ByteView key = {});
 
 // Fails with `invalid_argument` if the key does not match the authority's certificate, or a name is
 // invalid.

@@ -7,6 +7,7 @@
 #include <charconv>
 
 #include "runtime/net/tls/openssl.hpp"
+#include "runtime/peer_names.hpp"
 
 namespace cluster::net {
 namespace {
@@ -99,6 +100,7 @@ std::string problem_with(X509* certificate, const WantedPeer& wanted) {
     return shown + ", not of " + std::string(member_prefix) + std::to_string(wanted.member.value());
   }
   if (!identity.members.empty()) return {};
+  if (wanted.lane == runtime::Lane::calls && runtime::work_space_in(identity.names)) return {};
   const bool may_be_agent =
       wanted.lane == runtime::Lane::admin || wanted.lane == runtime::Lane::agent_admin;
   if (!may_be_agent) return shown + ", and not of a member of the cluster";

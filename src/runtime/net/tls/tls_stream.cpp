@@ -10,6 +10,7 @@
 
 #include "base/check.hpp"
 #include "runtime/net/tls/signing.hpp"
+#include "runtime/peer_names.hpp"
 
 namespace cluster::net {
 namespace {
@@ -41,6 +42,22 @@ std::string revocation_by(const TlsContext& context, const std::string& key,
   };
   const bool is_rejected = context.is_revoked(key) || std::ranges::any_of(names, is_revoked);
   return is_rejected ? "its certificate is revoked" : "";
+}
+
+// True if both ends have derived their CA from a secret. Their certificates name nobody then.
+bool shares_secret(const TlsContext& context, const runtime::PeerIdentity& peer) {
+  const auto is_holder = [](const runtime::PeerIdentity& one) {
+    return std::ranges::contains(one.names, runtime::secret_holder_name);
+  };
+  return is_holder(peer) && !context.is_anonymous() &&
+         is_holder(identity_of(SSL_CTX_get0_certificate(context.get())));
+}
+
+std::string problem_with_dialed(const TlsContext& context, X509* certificate,
+                                const WantedPeer& wanted) {
+  std::string problem = problem_with(certificate, wanted);
+  if (!problem.empty() && shares_secret(context, identity_of(certificate))) problem.clear();
+  return problem;
 }
 
 // Returns the next record of the queue: in place if possible, otherwise copied together.
@@ -217,6 +234,7 @@ bool TlsStream::shake_hands(Received& received) {
     return false;
   }
   peer_ = identity_of(certificate);
+  peer_.is_authenticated = !shares_secret(*context_, peer_);
   peer_key_ = fingerprint_of(certificate).substr(0, key_id_size);
   is_ready_ = true;
   return true;
@@ -231,7 +249,7 @@ std::string TlsStream::revocation_in(const TlsContext& current) const {
 std::string TlsStream::problem_of_peer(X509* certificate) const {
   if (SSL_get_verify_result(ssl_.get()) != X509_V_OK) return "its certificate was not verified";
   std::string problem = problem_of_time(certificate);
-  if (problem.empty() && wanted_) problem = problem_with(certificate, *wanted_);
+  if (problem.empty() && wanted_) problem = problem_with_dialed(*context_, certificate, *wanted_);
   return problem;
 }
 
@@ -320,7 +338,11 @@ int TlsStream::on_verify(int is_good, X509_STORE_CTX* check) {
   X509* certificate = X509_STORE_CTX_get_current_cert(check);
   if (stream.is_enrollment_) return 1;
   if (is_good != 1) {
-    stream.refusal_ = describe_verification(X509_STORE_CTX_get_error(check), certificate);
+    const bool has_other_secret =
+        shares_secret(*stream.context_, identity_of(X509_STORE_CTX_get0_cert(check)));
+    stream.refusal_ = has_other_secret
+                          ? "it has another secret"
+                          : describe_verification(X509_STORE_CTX_get_error(check), certificate);
     return 0;
   }
   if (X509_STORE_CTX_get_error_depth(check) > 0) return 1;
@@ -332,7 +354,7 @@ int TlsStream::on_verify(int is_good, X509_STORE_CTX* check) {
     return 0;
   }
   if (!stream.wanted_) return 1;
-  stream.refusal_ = problem_with(certificate, *stream.wanted_);
+  stream.refusal_ = problem_with_dialed(*stream.context_, certificate, *stream.wanted_);
   if (stream.refusal_.empty()) return 1;
   X509_STORE_CTX_set_error(check, X509_V_ERR_HOSTNAME_MISMATCH);
   return 0;

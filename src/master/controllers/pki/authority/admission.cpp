@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/model/caller.hpp"
+#include "api/model/format.hpp"
 #include "base/check.hpp"
 #include "cluster/text.hpp"
 #include "master/controllers/pki/authority/agent_hosts.hpp"
@@ -32,6 +33,7 @@ struct Application {
   Admission join() const {
     if (known != nullptr && known->token == applicant.token && is_renewable())
       return certify(*known, "");
+    if (applicant.terms) return join_by_secret(*applicant.terms);
     const auto found = documents::join_tokens.find(state, id_of(applicant.token));
     if (!found || found->hash != applicant.token) {
       return token_refusal("is not known: it is wrong, was removed, or expired long ago");
@@ -51,9 +53,48 @@ struct Application {
     if (!identity) return identity.error();
     if (identity->info.name.empty()) return AddMember{*parse_endpoint(applicant.request.endpoint)};
     if (auto grant = missing_grant(token, identity->info)) return *std::move(grant);
+    for (const std::string& right : token.rights) {
+      if (auto space = space_of_right(right)) identity->space = std::move(space);
+    }
     identity->token = applicant.token;
     identity->claimed_names.clear();
     return certify(*std::move(identity), "join with token " + token.id);
+  }
+
+  // A copy becomes a member while there is room. At the address of a silent member, it is that
+  // member's machine with a new disk.
+  Admission join_by_secret(const SecretTerms& terms) const {
+    const Request& request = applicant.request;
+    const auto endpoint = parse_endpoint(request.endpoint);
+    const auto former = endpoint
+                            ? std::ranges::find(members.members, *endpoint, &MemberInfo::endpoint)
+                            : members.members.end();
+    const bool has_seat = former != members.members.end();
+    if (known == nullptr && has_seat && former->has_joined) {
+      if (!former->is_heard) return RemoveMember{former->id};
+      return Error{Errc::no_leader, request.endpoint + " is the address of member " +
+                                        std::to_string(former->id.value()) + ", which is up"};
+    }
+    const bool is_founding =
+        std::ranges::count(members.members, MemberRole::voter, &MemberInfo::role) == 1 &&
+        (request.founders >= 3 || members.members.size() < request.founders);
+    if (is_founding && !request.is_founder && !has_seat && known == nullptr)
+      return Error{Errc::no_leader, "the cluster waits for the copies at its lowest addresses"};
+    const bool is_member = known != nullptr
+                               ? known->info.kind == IdentityKind::master
+                               : has_seat || (endpoint && members.members.size() < terms.voters);
+    if (!is_member && state.format() < registry::format_of_safe_defaults)
+      return Error{Errc::no_leader, "the members have not agreed on the format of their state"};
+    auto identity = identity_for({.kind = is_member ? IdentityKind::master : IdentityKind::agent});
+    if (!identity) return identity.error();
+    if (identity->info.name.empty()) return AddMember{*endpoint};
+    if (!is_member) identity->space = terms.space;
+    identity->token = applicant.token;
+    // The hosts are those that it wants as a member.
+    Applicant admitted = applicant;
+    if (!is_member) admitted.request.hosts.clear();
+    return Application{state, authority, members, admitted, known}.certify(*std::move(identity),
+                                                                           "join with the secret");
   }
 
   // The name is empty for a master that is no member yet.
@@ -95,7 +136,7 @@ struct Application {
     if (const GrantRecord* present = state.grants().get(grant.id)) grant = *present;
     std::string added;
     for (const std::string& right : token.rights) {
-      if (has_item(grant.rights, right)) continue;
+      if (has_item(grant.rights, right) || space_of_right(right)) continue;
       grant.rights.push_back(right);
       added += (added.empty() ? "" : ", ") + right;
     }

@@ -18,6 +18,12 @@ namespace cluster::pki {
 // The addresses of the names that the leader has looked up; none for a name that it has not found.
 using ResolvedNames = std::map<std::string, std::vector<std::string>>;
 
+// The terms on which the holders of the shared secret are admitted.
+struct SecretTerms {
+  std::size_t voters = 0;
+  std::string space{};
+};
+
 struct Applicant {
   Request request{};
   std::string key{};    // The fingerprint of the key that it has proved to hold.
@@ -27,10 +33,11 @@ struct Applicant {
   // Its certificate names this identity, if that is valid and from a trusted CA.
   std::optional<IdentityRecord> certified{};
   ResolvedNames addresses{};
+  std::optional<SecretTerms> terms{};  // It has proved the shared secret.
 };
 
 // A refusal, a change to make first, or the committed identity to respond with.
-using Admission = std::variant<Error, ClusterCommand, AddMember, IdentityRecord>;
+using Admission = std::variant<Error, ClusterCommand, AddMember, RemoveMember, IdentityRecord>;
 
 Admission admit(const ClusterState&, const Members&, const Applicant&);
 

@@ -251,7 +251,7 @@ struct Round {
           info.is_revoked
               ? std::max(identity.valid_until, identity.revoked_at) + record_retention < input.now
               : after(identity.valid_until, authority.settings.renewal_grace) +
-                            absent_agent_retention <
+                            (identity.space ? record_retention : absent_agent_retention) <
                         input.now &&
                     info.name == "agent-" + id && state.find(AgentId(info.name)) == nullptr;
       if (is_expired) return remove_document(state, identity_document(id));

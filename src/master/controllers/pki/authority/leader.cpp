@@ -6,6 +6,7 @@
 #include "api/pki/holder/holder.hpp"
 #include "master/state/command_codec.hpp"
 #include "replog/open.hpp"
+#include "runtime/net/tls/hmac.hpp"
 #include "runtime/net/tls/signing.hpp"
 
 namespace cluster::pki {
@@ -68,6 +69,9 @@ void Leader::on_request(Request request, const std::string& certificate, const s
     const auto shown = signer_.verify(certificate, trust_.get());
     if (shown && shown->valid_until > applicant.at) applicant.certified = *shown;
   }
+  const auto shared = holder_ ? holder_->shared_secret() : nullptr;
+  if (shared && net::is_same_hmac(request.secret, shared->keys.proof))
+    applicant.terms = {shared->voters, shared->space};
   applicant.request = std::move(request);
   pending_.push_back({std::move(applicant), certificate, std::move(reply), now + request_time_max});
   context_.keys.wake(master::own_key);
@@ -173,10 +177,13 @@ void Leader::serve_first() {
     return finish_first(key.error());
   if (auto* command = std::get_if<ClusterCommand>(&next)) return propose(std::move(*command), true);
   context_.keys.hold(master::own_key);
-  context_.log.add_member(std::get<AddMember>(next), {.timeout = request_time_max})
-      .then(context_.guard([this](const Result<JoinToken>& added) {
-        on_committed(added ? Result<void>() : Result<void>(added.error()), true);
-      }));
+  auto go_on = context_.guard([this](const auto& changed) {
+    on_committed(changed ? Result<void>() : Result<void>(changed.error()), true);
+  });
+  const CallOptions in_time{.timeout = request_time_max};
+  if (const auto* former = std::get_if<RemoveMember>(&next))
+    return context_.log.change_members({*former}, in_time).then(go_on);
+  context_.log.add_member(std::get<AddMember>(next), in_time).then(go_on);
 }
 
 Result<Response> Leader::response_to(const Pending& pending, const IdentityRecord& identity) {

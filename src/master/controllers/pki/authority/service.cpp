@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/pki/holder/holder.hpp"
+#include "api/pki/signer.hpp"
 #include "master/controllers/pki/authority/agent_hosts.hpp"
+#include "runtime/net/tls/hmac.hpp"
 #include "runtime/net/tls/signing.hpp"
 
 namespace cluster::pki {
@@ -31,7 +34,13 @@ bool is_from_agent(const ClusterState& state, const std::string& key, const Requ
          (token->info.uses == 0 || token->used_by.size() < token->info.uses);
 }
 
-bool has_token(const ClusterState& state, const Request& request) {
+std::shared_ptr<const SharedSecret> shared_secret_of(runtime::Host& host) {
+  const auto holder = Holder::of(host);
+  return holder ? holder->shared_secret() : nullptr;
+}
+
+bool has_token(const ClusterState& state, const SharedSecret* shared, const Request& request) {
+  if (shared != nullptr && net::is_same_hmac(request.secret, shared->keys.proof)) return true;
   const std::string hash = net::digest_of(request.secret);
   const auto token = documents::join_tokens.find(state, id_of(hash));
   return token && token->hash == hash;
@@ -44,6 +53,7 @@ Service::Service(runtime::ListenerId listener, master::ControllerParts parts,
     : parts_(parts),
       controllers_(controllers),
       listener_(listener),
+      secret_(shared_secret_of(parts.host)),
       trust_(parts.registry.state(), parts.log),
       lookups_(parts.host),
       forwarder_(
@@ -86,12 +96,7 @@ void Service::on_message(SessionId id, Bytes bytes) {
   auto request = decode_record<Request>(bytes.view());
   if (!request || std::exchange(session.is_busy, true)) return drop(id);
   if ((request->verb == Verb::hello) == std::exchange(session.is_greeted, true)) return drop(id);
-  if (request->verb == Verb::hello) {
-    const auto authority = documents::authority.find(parts_.registry.state());
-    return respond(id, {.now = parts_.host.wall_now(),
-                        .seen_as = session.from,
-                        .roots = authority.or_empty().roots});
-  }
+  if (request->verb == Verb::hello) return respond(id, greeting_for(session));
   if (request->verb == Verb::watch) return watch(id, *request);
   std::string key = session.key;
   if (request->verb == Verb::forward) {
@@ -114,6 +119,19 @@ void Service::on_message(SessionId id, Bytes bytes) {
                    });
 }
 
+Response Service::greeting_for(const Session& session) {
+  const auto authority = documents::authority.find(parts_.registry.state());
+  Response hello{
+      .now = parts_.host.wall_now(), .seen_as = session.from, .roots = authority.or_empty().roots};
+  if (!secret_ || hello.roots.empty()) return hello;
+  if (const Root& first = hello.roots.front(); first.certificate != endorsed_.certificate) {
+    if (const auto signature = endorse(secret_->keys.authority.key, first))
+      endorsed_ = {.certificate = first.certificate, .endorsement = *signature};
+  }
+  hello.endorsement = endorsed_.endorsement;
+  return hello;
+}
+
 bool Service::is_master(SessionId id) const {
   const std::string key = net::fingerprint_of(parts_.host.transport().peer(id).unverified);
   const auto known = documents::identities.find(parts_.registry.state(), id_of(key));
@@ -131,10 +149,10 @@ void Service::pass_to_leader(SessionId id, const Request& request, ResolvedNames
   if (leader == nullptr) {
     const auto other = parts_.master.leader();
     // Strangers without a token must not take the places of those who renew.
-    const bool is_known =
-        request.verb == Verb::renew
-            ? !session->second.is_stranger && request.secret.empty()
-            : request.verb == Verb::join && has_token(parts_.registry.state(), request);
+    const bool is_known = request.verb == Verb::renew
+                              ? !session->second.is_stranger && request.secret.empty()
+                              : request.verb == Verb::join &&
+                                    has_token(parts_.registry.state(), secret_.get(), request);
     if (!other || !request.wants_forwarding || !is_known) return respond(id, redirect());
     Request forwarded = request;
     forwarded.verb = Verb::forward;

@@ -17,6 +17,8 @@
 
 namespace cluster::pki {
 
+struct SharedSecret;
+
 class Service final : private runtime::SessionHandler {
  public:
   // Requests go to the `Leader` among the controllers.
@@ -44,6 +46,7 @@ class Service final : private runtime::SessionHandler {
   void on_close(SessionId, const Error&) override;
   void on_applied(const std::vector<ClusterEvent>&);
   void on_alarm();
+  Response greeting_for(const Session&);
   bool is_master(SessionId) const;
   void pass_to_leader(SessionId, const Request&, ResolvedNames);
   void watch(SessionId, const Request&);
@@ -58,7 +61,9 @@ class Service final : private runtime::SessionHandler {
   const master::ControllerHost& controllers_;
   runtime::ListenerId listener_;
   std::map<SessionId, Session> sessions_;
-  std::multiset<std::string> strangers_;  // Their addresses.
+  std::multiset<std::string> strangers_;              // Their addresses.
+  const std::shared_ptr<const SharedSecret> secret_;  // It may be null.
+  Root endorsed_;                                     // The secret has signed this one last.
   CurrentTrust trust_;
   HostLookups lookups_;
   RenewalForwarder forwarder_;

@@ -24,7 +24,7 @@ class TlsSigner final : public Signer {
 
   Result<std::string> issue(const Trust& trust, const IdentityRecord& identity,
                             const std::string& holder, WallTime now) override {
-    return issue_certificate(secrets_.get(), trust, identity.info, identity.hosts, holder, now);
+    return issue_certificate(secrets_.get(), trust, identity, holder, now);
   }
 
   std::string fingerprint(const std::string& certificate) override {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/model/format.hpp"
 #include "api/model/project.hpp"
 #include "api/pki/signer.hpp"
 #include "api/pki/token.hpp"
@@ -13,6 +14,7 @@
 #include "master/operator/local_users.hpp"
 #include "master/operator/requests/request_kinds.hpp"
 #include "master/state/teams.hpp"
+#include "runtime/peer_names.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -35,6 +37,21 @@ std::string problem_of_token_scope(const wire::AddJoinTokenRequest& add) {
   return add.project.empty() ? "" : problem_of_project_name(add.project);
 }
 
+std::string problem_of_machine_rights(const wire::AddJoinTokenRequest& add,
+                                      const ClusterState& state) {
+  int spaces = 0;
+  for (const std::string& right : add.rights) {
+    const auto space = pki::space_of_right(right);
+    if (add.kind != IdentityKind::agent || (!space && right != "ingress"))
+      return "only a token for a user has rights, except `ingress` and `work:SPACE` for agents";
+    if (space && !runtime::is_work_space(*space)) return runtime::work_space_rule;
+    if (space && ++spaces > 1) return "a copy works in one space";
+  }
+  if (spaces > 0 && state.format() < registry::format_of_safe_defaults)
+    return "the right `work` needs all masters to be upgraded";
+  return "";
+}
+
 std::string problem_of_join_token(const wire::AddJoinTokenRequest& add, const GrantRecord& grant,
                                   const ClusterState& state) {
   if (add.hash.size() != 64 || add.hash.find_first_not_of(hex_digits) != std::string::npos)
@@ -43,18 +60,16 @@ std::string problem_of_join_token(const wire::AddJoinTokenRequest& add, const Gr
     return "a join token lasts from one second to ten years";
   if (add.uses > join_token_uses_max)
     return "a join token has at most 1,000 uses; 0 allows any number";
-  const bool is_for_ingress =
-      add.kind == IdentityKind::agent && add.rights == std::vector<std::string>{"ingress"};
-  if (add.kind != IdentityKind::user &&
-      (!add.user.empty() || (!grant.rights.empty() && !is_for_ingress)))
-    return "only a token for a user has a name and rights, except `--rights ingress` for agents";
-  if (add.kind == IdentityKind::user && !pki::is_user_name(add.user))
+  if (add.kind != IdentityKind::user && (!add.user.empty() || !add.scoped_rights.empty()))
+    return "only a token for a user has a name, a role or a project";
+  if (add.kind != IdentityKind::user) return problem_of_machine_rights(add, state);
+  if (!pki::is_user_name(add.user))
     return "a token for a user needs a name of 1 to 64 letters, digits, '.', '-' or '_', other "
            "than 'master'";
   if (grant.rights.empty()) return "";
   if (auto problem = registry::problem_of_removed_team(state, grant); !problem.empty())
     return problem;
-  return is_for_ingress ? "" : problem_of(grant);
+  return problem_of(grant);
 }
 
 std::string join_token_text(const wire::AddJoinTokenRequest& add) {
