@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "cluster/agent.hpp"
-#include "cluster/node_status.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
 
@@ -28,7 +27,7 @@ class NodeIdentity {
   virtual const std::string& space() const = 0;  // The copies that only work use this namespace.
   virtual Result<void> revoke(Duration timeout) = 0;  // It blocks.
   // Blocks while the founders of a cluster from a secret lack their votes.
-  virtual Result<void> await_voters(const std::function<NodeStatus()>& status) = 0;
+  virtual Result<void> await_voters(const std::function<Result<bool>()>& has_had_voters) = 0;
 
   virtual void on_master(const Endpoint& own) = 0;
   virtual Result<void> on_agent(const Agent&) = 0;  // The agent must outlive this object.

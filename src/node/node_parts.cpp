@@ -39,6 +39,13 @@ std::vector<Endpoint> absent_members_of(MasterNode* master) {
   return absent;
 }
 
+// True if the log has several voters, or has lost a member and so is not new.
+bool has_had_voters(const Log& log) {
+  const std::vector<MemberInfo> all = log.members().members;
+  return std::ranges::count(all, MemberRole::voter, &MemberInfo::role) > 1 ||
+         (!all.empty() && replog::next_member(log).value() > all.size() + 1);
+}
+
 Endpoint recorded_endpoint_of(MasterNode* master) {
   if (master == nullptr) return {};
   const Members all = master->log().members();
@@ -88,9 +95,11 @@ Result<void> Node::Impl::open(Runtime& runtime) {
                     [this] { return recorded_endpoint_of(master.get()); });
   });
   return enrolled->await_voters([this] {
-    NodeStatus status;
-    runtime::run_on_node(outer, [&] { status = look(); });
-    return status;
+    Result<bool> result = false;
+    runtime::run_on_node(outer, [&] {
+      result = failure ? Result<bool>(*failure) : master && has_had_voters(master->log());
+    });
+    return result;
   });
 }
 

@@ -285,6 +285,23 @@ TEST_CASE("copies that leave are told so", "[copies]") {
   CHECK(program.start_another().has_keys());
 }
 
+TEST_CASE("a cluster that has shrunk to one voter restarts, and gives votes to any new copies",
+          "[copies]") {
+  Program program;
+  program.start_together(3);
+  for (const std::size_t index : {2U, 1U}) {
+    program[index].work.reset();
+    value_of(program[index].node->leave());
+    program[index].stop();
+  }
+
+  program[0].stop();
+  value_of(program[0].start());
+  program.start_together(2);
+
+  CHECK(comes_true([&] { return program[0].node->status().voters == 3; }));
+}
+
 TEST_CASE("a member that is revoked before it hears of its removal has left", "[copies]") {
   Program program(1);
   for (int i = 0; i < 2; ++i) {

@@ -83,6 +83,9 @@ Result<void> enroll_node(const NodeOptions& options, const Logger& logger) {
 void complete_options(NodeOptions& options, const pki::Holder& holder) {
   const auto state = holder.state();
   options.is_member = state->identity.kind == IdentityKind::master;
+  if (uses_secret(options.enrollment) && !options.is_member && options.listen == Endpoint() &&
+      !state->masters().empty())
+    options.listen.port = state->masters().front().port;
   if (!options.is_member && !options.agent) {
     if (work_space_of(holder)) return;
     options.agent.emplace();
@@ -201,17 +204,17 @@ std::string EnrolledNode::problem() const { return holder_->problem(); }
 Result<void> EnrolledNode::revoke(Duration timeout) { return holder_->revoke(timeout); }
 
 // Until then, one lost disk would lose what the cluster has acknowledged.
-Result<void> EnrolledNode::await_voters(const std::function<NodeStatus()>& status) {
-  if (only_works_ || founders_ < 3) return {};
-  for (NodeStatus now = status(); now.voters < 2; now = status()) {
-    if (now.state == NodeState::failed) return Error{Errc::failed, now.reason};
+Result<void> EnrolledNode::await_voters(const std::function<Result<bool>()>& has_had_voters) {
+  while (!only_works_ && founders_ >= 3) {
+    const Result<bool> is_done = has_had_voters();
+    if (!is_done) return is_done.error();
+    if (*is_done) break;
     if (cancel_.stop_requested())
       return Error{Errc::cancelled, "the wait for the other copies was cancelled"};
     if (host_.now() >= founding_deadline_) {
       return Error{Errc::timed_out,
-                   "the cluster has only one voter, and waits for the copies at its lowest "
-                   "addresses" +
-                       (now.reason.empty() ? "" : "; " + now.reason)};
+                   "the new cluster has only one voter; start the copies at the lowest addresses "
+                   "of `peers`"};
     }
     std::this_thread::sleep_for(voters_look_interval);
   }

@@ -38,7 +38,7 @@ class EnrolledNode final : public NodeIdentity {
   bool only_works() const override { return only_works_; }
   const std::string& space() const override { return space_; }
   Result<void> revoke(Duration timeout) override;
-  Result<void> await_voters(const std::function<NodeStatus()>& status) override;
+  Result<void> await_voters(const std::function<Result<bool>()>& has_had_voters) override;
   void on_master(const Endpoint& own) override;
   Result<void> on_agent(const Agent&) override;
 

@@ -76,6 +76,7 @@ struct Application {
                                         std::to_string(former->id.value()) + ", which is up"};
     }
     const bool is_founding =
+        authority.removed_members.empty() &&
         std::ranges::count(members.members, MemberRole::voter, &MemberInfo::role) == 1 &&
         (request.founders >= 3 || members.members.size() < request.founders);
     if (is_founding && !request.is_founder && !has_seat && known == nullptr)
