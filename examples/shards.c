@@ -1,6 +1,7 @@
 /* Copies of this program form a cluster and share 12 shards. If a copy is killed, the others take
  * over its shards.
- * Run:  shards_c 7001 7001 7002 7003,  shards_c 7002 7001 7002 7003, ... */
+ * Run:  export CLUSTER_SECRET=$(openssl rand -base64 32)
+ *       shards_c 7001 7001 7002 7003,  shards_c 7002 7001 7002 7003, ... */
 #include <cluster/c.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,21 +32,20 @@ int main(int argc, char** argv) {
   stop_if(cluster_queue_open(NULL, &queue));
   cluster_runtime_options with = CLUSTER_RUNTIME_OPTIONS_INIT;
   with.queue = queue;
-  with.insecure = 1;
+  with.managed = 1; /* The node supplies the certificates. */
   stop_if(cluster_runtime_open(&with, &runtime));
 
+  cluster_enrollment enrollment = CLUSTER_ENROLLMENT_INIT;
+  enrollment.secret = getenv("CLUSTER_SECRET");
+  enrollment.peers = all;
   cluster_node_options how = CLUSTER_NODE_OPTIONS_INIT;
   how.directory = directory;
   how.listen = listen;
-  how.founders = (uint32_t)(argc - 2);
-  how.discovery = all;
-  how.secret = "only known to these copies";
-  stop_if(cluster_node_open(runtime, &how, &node));
+  how.enrollment = &enrollment;
+  stop_if(cluster_node_open(runtime, &how, &node)); /* The first start waits for the others. */
   stop_if(cluster_node_wait(node, 0, FORMED));
 
-  cluster_work_options as = CLUSTER_WORK_OPTIONS_INIT;
-  as.member = as.address = listen;
-  stop_if(cluster_work_open(cluster_node_registry(node), &as, &work));
+  stop_if(cluster_node_open_work(node, NULL, &work));
   cluster_work_spec shards = CLUSTER_WORK_SPEC_INIT;
   shards.count = 12;
   stop_if(cluster_work_provide(work, "shard", &shards, SHARD));

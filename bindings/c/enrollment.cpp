@@ -6,7 +6,8 @@
 using namespace cluster;
 using namespace cluster::c;
 
-Result<Enrollment> cluster::c::taken_enrollment(const cluster_enrollment* given) {
+Result<Enrollment> cluster::c::taken_enrollment(const cluster_enrollment* given,
+                                                const cluster_runtime& runtime) {
   auto known = taken(given, cluster_enrollment CLUSTER_ENROLLMENT_INIT, "cluster_enrollment");
   if (!known) return std::move(known).error();
   Enrollment enrollment{
@@ -33,7 +34,17 @@ Result<Enrollment> cluster::c::taken_enrollment(const cluster_enrollment* given)
   auto timeout = taken_duration(known->timeout_ms, "cluster_enrollment.timeout_ms");
   if (!timeout) return std::move(timeout).error();
   if (*timeout > Duration::zero()) enrollment.timeout = *timeout;
+  enrollment.secret = text(known->secret);
+  enrollment.peers = text(known->peers);
+  enrollment.space = std::string(view(known->space));
+  if (known->cancel_tag != 0 && runtime.enrollments)
+    enrollment.cancel = runtime.enrollments->source_of(known->cancel_tag).get_token();
   return enrollment;
+}
+
+void cluster_enrollment_cancel(cluster_runtime* runtime, uint64_t cancel_tag) {
+  if (is_usable(runtime) && runtime->enrollments)
+    runtime->enrollments->source_of(cancel_tag).request_stop();
 }
 
 int32_t cluster_login(const char* directory, const char* token) {

@@ -86,6 +86,13 @@ std::size_t give_text(const std::string& text, char* to, std::size_t capacity) {
   return text.size();
 }
 
+std::int32_t give_new_text(const std::string& content, char** out) {
+  if (out == nullptr) return refuse(Errc::invalid_argument, "`out` is NULL");
+  *out = new char[content.size() + 1];
+  give_text(content, *out, content.size() + 1);
+  return CLUSTER_OK;
+}
+
 Pending event_of(std::uint64_t tag, std::int32_t kind, std::uint64_t a, std::uint64_t b) {
   Pending pending;
   pending.event.tag = tag;

@@ -29,6 +29,7 @@ class Node;
 namespace cluster::c {
 
 class DialEvents;
+class EnrollmentStops;
 class Followers;
 class Machine;
 class StateFunctions;
@@ -81,6 +82,8 @@ Result<std::map<std::string, std::string>> taken_pairs(const cluster_pair*, std:
                                                        const char* name);
 // Copies the text as cluster_log_metrics does.
 std::size_t give_text(const std::string& text, char* to, std::size_t capacity);
+// Allocates a copy, which the host frees with cluster_text_free.
+std::int32_t give_new_text(const std::string& content, char** out);
 
 Pending failure(std::uint64_t tag, const Error&, std::int32_t kind = CLUSTER_EVENT_DONE);
 Pending event_of(std::uint64_t tag, std::int32_t kind, std::uint64_t a = 0, std::uint64_t b = 0);
@@ -165,6 +168,7 @@ struct cluster_runtime {
   std::optional<cluster::Credentials> credentials{};
   std::shared_ptr<cluster::Connections> connections{};  // Null: it opens its own ports.
   std::shared_ptr<cluster::c::DialEvents> dials{};
+  std::shared_ptr<cluster::c::EnrollmentStops> enrollments{};  // Null unless it is managed.
 };
 
 struct cluster_log {

@@ -8,13 +8,6 @@ using namespace cluster::c;
 
 namespace {
 
-std::int32_t give_new_text(const std::string& content, char** out) {
-  if (out == nullptr) return refuse(Errc::invalid_argument, "`out` is NULL");
-  *out = new char[content.size() + 1];
-  give_text(content, *out, content.size() + 1);
-  return CLUSTER_OK;
-}
-
 std::int32_t give_spec(const Result<JobSpec>& spec, char** out) {
   return spec ? give_new_text(record_to_json(*spec), out) : refuse(spec.error());
 }

@@ -72,8 +72,9 @@ cluster_log::~cluster_log() {
 std::int32_t cluster::c::refusal_of(const cluster_log* log) {
   if (auto code = refusal_of<cluster_log>(log)) return code;
   if (log->log != nullptr) return CLUSTER_OK;
-  return refuse(Errc::unsupported,
-                "this registry was connected, not opened: it is no member, and has no log");
+  return refuse(
+      Errc::unsupported,
+      "this registry was connected, or its copy only works: it is no member, and has no log");
 }
 
 std::int32_t cluster::c::open_log(const cluster_runtime& runtime, const cluster_log_options* given,

@@ -6,8 +6,10 @@
 #include "bindings/c/machine.hpp"
 #include "bindings/c/options.hpp"
 #include "bindings/c/sim.hpp"
+#include "bindings/c/simulated_node.hpp"
 #include "bindings/c/tasks.hpp"
 #include "bindings/c/web.hpp"
+#include "bindings/c/work.hpp"
 #include "cluster/types.hpp"
 
 using namespace cluster;
@@ -18,6 +20,7 @@ struct cluster_node {
   cluster_registry registry;  // The node's registry. It outlives the node, whose calls may use it.
   std::optional<Node> node;
   std::string web_url;
+  std::string space;  // Stands in for that of the enrollment, which a simulated node lacks.
 };
 
 namespace {
@@ -70,7 +73,7 @@ Result<Formation> formation_of(const cluster_node_options& given) {
   return Formation::expect(given.founders, *std::move(discovery), text(given.secret));
 }
 
-Result<NodeOptions> options_of(const cluster_node_options* given, bool is_managed) {
+Result<NodeOptions> options_of(const cluster_node_options* given, const cluster_runtime& runtime) {
   if (given == nullptr) return Error{Errc::invalid_argument, "the node's options are NULL"};
   auto known = taken(given, cluster_node_options CLUSTER_NODE_OPTIONS_INIT, "cluster_node_options");
   if (!known) return std::move(known).error();
@@ -98,58 +101,21 @@ Result<NodeOptions> options_of(const cluster_node_options* given, bool is_manage
   }
   if (known->web != nullptr) {
     if (!options.is_member) return Error{Errc::invalid_argument, "only a member serves the web UI"};
-    auto web = taken_web(known->web, is_managed);
+    auto web = taken_web(known->web, runtime.is_managed);
     if (!web) return std::move(web).error();
     options.gateway = web_gateway(*std::move(web));
   }
-  auto enrollment = taken_enrollment(known->enrollment);
+  auto enrollment = taken_enrollment(known->enrollment, runtime);
   if (!enrollment) return std::move(enrollment).error();
   options.enrollment = *std::move(enrollment);
-  if (options.enrollment && !is_managed) {
+  if (options.enrollment && !runtime.is_managed && runtime.node == nullptr) {
     return Error{Errc::invalid_argument,
-                 "an enrollment needs a real runtime with the option `managed`"};
+                 "an enrollment needs a runtime with the option `managed`, and no other security"};
   }
   auto log = taken_log_limits(known->log);
   if (!log) return std::move(log).error();
   options.log = *std::move(log);
   return options;
-}
-
-// A simulated directory does not find its cluster by itself, so its founders are those that the
-// discovery finds.
-Result<void> number_founders(NodeOptions& options) {
-  if (options.agent || !options.is_member) {
-    return Error{Errc::unsupported, "agents and their tasks are not simulated"};
-  }
-  const Formation formation = std::exchange(options.formation, {});
-  options.leads_tasks = false;
-  options.opens_socket = false;
-  options.gateway = nullptr;
-  if (const auto* join = std::get_if<Formation::Join>(&formation.way)) {
-    options.log.join = join->token;
-    return {};
-  }
-  std::vector<Endpoint> founders{options.listen};
-  if (const auto* expect = std::get_if<Formation::Expect>(&formation.way)) {
-    auto found = expect->discovery.find();
-    if (!found) return std::move(found).error();
-    founders = *std::move(found);
-    std::sort(founders.begin(), founders.end());
-    if (founders.size() != expect->founders) {
-      return Error{Errc::unsupported, "a simulated node's discovery is to find its founders, " +
-                                          std::to_string(expect->founders) + ", and finds " +
-                                          std::to_string(founders.size())};
-    }
-  }
-  options.log.cluster = ClusterUid(7);
-  for (const Endpoint& founder : founders) {
-    const NodeId id(options.log.members.size() + 1);
-    options.log.members.push_back({id, founder});
-    if (founder == options.listen) options.log.self = id;
-  }
-  if (options.log.self) return {};
-  return Error{Errc::invalid_argument,
-               to_string(options.listen) + " is not among those that the discovery finds"};
 }
 
 Pending node_event(std::uint64_t tag, NodeStatus status) {
@@ -200,19 +166,21 @@ int32_t cluster_node_open(cluster_runtime* runtime, const cluster_node_options* 
                           cluster_node** out) {
   if (out == nullptr) return refuse(Errc::invalid_argument, "`out` is NULL");
   if (auto code = refusal_of(runtime)) return code;
-  auto options = options_of(given, runtime->is_managed);
+  auto options = options_of(given, *runtime);
   if (!options) return refuse(options.error());
+  auto handle = std::make_unique<cluster_node>();
   if (runtime->node != nullptr) {
-    if (auto numbered = number_founders(*options); !numbered) return refuse(numbered.error());
+    handle->space = options->enrollment.space;
+    if (auto numbered = number_founders(*options, runtime->node->index()); !numbered)
+      return refuse(numbered.error());
     set_snapshots(options->log, *runtime);
   }
   const std::shared_ptr<Gateway> web = options->gateway;
   auto node = Node::open(*runtime->runtime, *std::move(options));
   if (!node) return refuse(node.error());
-  auto handle = std::make_unique<cluster_node>();
   handle->queue = runtime->queue;
   handle->node = *std::move(node);
-  if (web) {
+  if (web && handle->node->has_registry() && handle->node->registry().is_member()) {
     const bool has_tls = taken_web(given->web, runtime->is_managed)->tls.has_value();
     handle->web_url = (has_tls ? "https://" : "http://") + to_string(gateway_endpoint(*web));
   }
@@ -231,6 +199,15 @@ void cluster_node_close(cluster_node* node) {
 
 cluster_registry* cluster_node_registry(cluster_node* node) {
   return is_usable(node) && node->node->has_registry() ? &node->registry : nullptr;
+}
+
+int32_t cluster_node_open_work(cluster_node* node, const cluster_work_options* given,
+                               cluster_work** out) {
+  if (auto code = refusal_of(node)) return code;
+  return open_work(node->queue, given, out, [node](WorkOptions options) {
+    if (options.space.empty()) options.space = node->space;
+    return node->node->open_work(std::move(options));
+  });
 }
 
 int32_t cluster_node_client(cluster_node* node, cluster_client** out) {

@@ -1,8 +1,10 @@
 #include "cluster/open_runtime.hpp"
 
 #include "bindings/c/connections.hpp"
+#include "bindings/c/enrollment.hpp"
 #include "bindings/c/handles.hpp"
 #include "bindings/c/log_lines.hpp"
+#include "cluster/secret.hpp"
 #include "cluster/workload_identity.hpp"
 
 using namespace cluster;
@@ -25,6 +27,16 @@ Result<Security> security_of(const cluster_runtime_options& options, cluster_run
         Errc::invalid_argument,
         "`managed` and `credentials` replace certificate files and `insecure`; choose one"};
   }
+  if (options.secret != nullptr) {
+    if (runtime.is_managed || has_any || options.insecure != 0) {
+      return Error{Errc::invalid_argument,
+                   "`secret` replaces certificate files, `managed`, `credentials` and `insecure`; "
+                   "choose one"};
+    }
+    auto tls = tls_from_secret(options.secret);
+    if (!tls) return std::move(tls).error();
+    return Security(*std::move(tls));
+  }
   if (has_credentials) {
     auto credentials = Credentials::open(options.credentials);
     if (!credentials) return std::move(credentials).error();
@@ -40,10 +52,12 @@ Result<Security> security_of(const cluster_runtime_options& options, cluster_run
     if (identity) return Security();  // A client without masters chooses the task's CA.
   }
   return Error{Errc::invalid_argument,
-               has_any ? "name all three of certificate, key and authorities"
-                       : "say how connections are secured: name certificate, key and authorities, "
-                         "set `managed` or `credentials` for the cluster's own CA, "
-                         "or set `insecure` for plain text"};
+               has_any
+                   ? "name all three of certificate, key and authorities"
+                   : "say how connections are secured: give a `secret` (is CLUSTER_SECRET set?), "
+                     "name certificate, key and authorities, "
+                     "set `managed` or `credentials` for the cluster's own CA, "
+                     "or set `insecure` for plain text"};
 }
 
 }  // namespace
@@ -128,6 +142,7 @@ int32_t cluster_runtime_open(const cluster_runtime_options* given, cluster_runti
   auto opened = open_runtime(std::move(runtime));
   if (!opened) return refuse(opened.error());
   handle->queue = options->queue->queue;
+  if (handle->is_managed) handle->enrollments = std::make_shared<EnrollmentStops>();
   handle->runtime = &handle->own.emplace(*std::move(opened));
   *out = handle.release();
   return CLUSTER_OK;
@@ -137,4 +152,9 @@ void cluster_runtime_close(cluster_runtime* runtime) {
   if (!is_usable(runtime)) return;
   end_dials(*runtime);
   delete runtime;
+}
+
+int32_t cluster_make_secret(char** out) {
+  const auto secret = make_secret();
+  return secret ? give_new_text(*secret, out) : refuse(secret.error());
 }

@@ -1,4 +1,4 @@
-#include "cluster/work.hpp"
+#include "bindings/c/work.hpp"
 
 #include <tuple>
 
@@ -7,10 +7,8 @@
 using namespace cluster;
 using namespace cluster::c;
 
-namespace {
-
 // The pieces that this copy owns, by the numbers with which the host answers.
-class Pieces {
+class cluster::c::Pieces {
  public:
   std::uint64_t id_of(const Piece& piece) {
     std::lock_guard lock(mutex_);
@@ -40,6 +38,8 @@ class Pieces {
   std::map<std::uint64_t, Piece> pieces_;
   std::uint64_t next_ = 1;
 };
+
+namespace {
 
 Pending piece_event(std::uint64_t tag, std::int32_t kind, std::uint64_t id, const Piece& piece,
                     StopReason reason = {}) {
@@ -135,16 +135,10 @@ std::int32_t give_owner(const WorkKind& kind, const PieceOwner& found, cluster_p
 
 }  // namespace
 
-struct cluster_work {
-  std::shared_ptr<Queue> queue;
-  std::shared_ptr<Pieces> pieces = std::make_shared<Pieces>();
-  Work work;
-};
-
-int32_t cluster_work_open(cluster_registry* registry, const cluster_work_options* given,
-                          cluster_work** out) {
+std::int32_t cluster::c::open_work(const std::shared_ptr<Queue>& queue,
+                                   const cluster_work_options* given, cluster_work** out,
+                                   const std::function<Result<Work>(WorkOptions)>& open) {
   if (out == nullptr) return refuse(Errc::invalid_argument, "`out` is NULL");
-  if (auto code = refusal_of(registry)) return code;
   auto known = taken(given, cluster_work_options CLUSTER_WORK_OPTIONS_INIT, "cluster_work_options");
   if (!known) return refuse(known.error());
   auto attributes =
@@ -156,16 +150,30 @@ int32_t cluster_work_open(cluster_registry* registry, const cluster_work_options
                       .member = text(known->member),
                       .address = text(known->address),
                       .attributes = *std::move(attributes),
-                      .capacity = *std::move(capacity)};
+                      .capacity = *std::move(capacity),
+                      .version = known->version};
   set(options.ttl, known->ttl_ms);
-  auto work = Work::open(*registry->registry, std::move(options));
+  auto work = open(std::move(options));
   if (!work) return refuse(work.error());
-  *out = new cluster_work{.queue = registry->queue, .work = *std::move(work)};
+  *out = new cluster_work{.queue = queue,
+                          .pieces = std::make_shared<Pieces>(),
+                          .calls = make_work_calls(queue),
+                          .work = *std::move(work)};
   return CLUSTER_OK;
 }
 
+int32_t cluster_work_open(cluster_registry* registry, const cluster_work_options* given,
+                          cluster_work** out) {
+  if (auto code = refusal_of(registry)) return code;
+  return open_work(registry->queue, given, out, [registry](WorkOptions options) {
+    return Work::open(*registry->registry, std::move(options));
+  });
+}
+
 void cluster_work_close(cluster_work* work) {
-  if (is_usable(work)) delete work;
+  if (!is_usable(work)) return;
+  end_incoming_calls(*work->calls);
+  delete work;
 }
 
 int32_t cluster_work_provide(cluster_work* work, const char* kind, const cluster_work_spec* given,
@@ -245,14 +253,17 @@ int32_t cluster_work_copies(cluster_work* work, uint64_t tag) {
   struct Kept {
     std::vector<WorkMember> members;
     std::vector<cluster_work_copy> rows;
+    std::vector<std::uint32_t> versions;
   };
   auto kept = std::make_shared<Kept>();
   kept->members = work->work.members();
   for (const WorkMember& member : kept->members) {
     kept->rows.push_back({member.name.c_str(), member.address.c_str(), member.is_self,
                           member.is_leaving, member.is_coordinator, 0});
+    kept->versions.push_back(member.version);
   }
   Pending pending = event_of(tag, CLUSTER_EVENT_COPIES);
+  pending.event.handle = kept->versions.data();
   set_items(pending, kept, kept->rows);
   work->queue->push(std::move(pending));
   return CLUSTER_OK;

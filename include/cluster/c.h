@@ -1063,7 +1063,7 @@ typedef struct cluster_enrollment {
    * copies become members, and further ones only work. */
   const char* secret;
   const char* peers;   /* The same for all copies, written like cluster_node_options.discovery. */
-  cluster_slice space; /* The namespace of the copies that only work. The leader's value counts. */
+  cluster_slice space; /* The namespace of the copies that only work. A member must create it. */
   uint64_t cancel_tag; /* If not 0, cluster_enrollment_cancel can end the wait for the `peers`. */
 } cluster_enrollment;
 #define CLUSTER_ENROLLMENT_INIT                                                          \
@@ -1654,7 +1654,11 @@ CLUSTER_API int32_t cluster_node_kill(cluster_node*, const char* task, int64_t g
  *
  * Time passes only in cluster_sim_run, and only while no event waits, so the host's code takes no
  * simulated time. Use the whole simulation on one thread, and never block on it: take events with a
- * timeout of 0. Respond to CLUSTER_EVENT_SNAPSHOT before time passes. Times are in microseconds. */
+ * timeout of 0. Respond to CLUSTER_EVENT_SNAPSHOT before time passes. Times are in microseconds.
+ *
+ * A node takes the `secret` and `peers` of an enrollment, and its open returns at once. All peers
+ * vote, however many they are; one without a `listen` host takes the peer at its machine's index.
+ * Not simulated: TLS and the check of the secret, the CA, copies that only work, and agents. */
 
 typedef struct cluster_sim cluster_sim;
 

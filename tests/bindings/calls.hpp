@@ -7,6 +7,7 @@
 #include <cstring>
 #include <deque>
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -20,9 +21,9 @@ namespace cluster::test {
 // An event with copies of its items.
 struct Happened {
   cluster_event event;
-  std::string text;  // The text of an error, a token, or a part of a snapshot.
+  std::string text;  // The text of an error, a token, a part of a snapshot, or a caller.
   struct Row {
-    std::uint64_t position = 0;  // Or the revision of the last change.
+    std::uint64_t position = 0;  // Or the revision of the last change, or a call's time left.
     std::string key;
     std::string value;
     bool is_deleted = false;
@@ -60,6 +61,12 @@ inline Happened kept(const cluster_event& event) {
       happened.rows.push_back({change.now.modified, string_of(change.now.key),
                                string_of(change.now.value), change.is_deleted != 0});
     });
+  } else if (event.kind == CLUSTER_EVENT_CALL) {
+    each<cluster_incoming_call>(event, [&](const cluster_incoming_call& call) {
+      happened.text = call.caller;
+      happened.rows.push_back({static_cast<std::uint64_t>(call.timeout_ms), string_of(call.key),
+                               string_of(call.body), false});
+    });
   } else if (event.kind == CLUSTER_EVENT_TRANSACTION) {
     each<cluster_operation_result>(event, [&](const cluster_operation_result& result) {
       for (std::size_t i = 0; i < result.key_count; ++i) {
@@ -73,11 +80,13 @@ inline Happened kept(const cluster_event& event) {
 
 class Host {
  public:
-  Host() {
+  // `secure` sets the runtime's security.
+  explicit Host(const std::function<void(cluster_runtime_options&)>& secure =
+                    [](cluster_runtime_options& options) { options.insecure = 1; }) {
     REQUIRE(cluster_queue_open(nullptr, &queue) == CLUSTER_OK);
     cluster_runtime_options options = CLUSTER_RUNTIME_OPTIONS_INIT;
     options.queue = queue;
-    options.insecure = 1;
+    secure(options);
     REQUIRE(cluster_runtime_open(&options, &runtime) == CLUSTER_OK);
     std::string name = (std::filesystem::temp_directory_path() / "c-api-XXXXXX").string();
     REQUIRE(::mkdtemp(name.data()) != nullptr);
