@@ -1,6 +1,8 @@
 """Loads the shared library: the package's own copy, or the system's."""
 from __future__ import annotations
 
+import contextlib
+import importlib
 import json
 import os
 import pathlib
@@ -10,13 +12,17 @@ from pylibcluster._errors import ClusterError, error_of, with_reason
 from pylibcluster._native import ffi as _ffi
 
 ffi: Any = _ffi
-ABI_VERSION = 9
+ABI_VERSION = 10
 FilePath = Union[str, os.PathLike[str]]
 
 
 def _load() -> Any:
     own = pathlib.Path(__file__).parent / "libcluster.so.1"
     name = os.environ.get("CLUSTER_LIBRARY") or (str(own) if own.exists() else "libcluster.so.1")
+    # A process has one OpenSSL 3. An interpreter that brings a newer one than the system's cannot
+    # import `ssl` once the library has loaded the system's.
+    with contextlib.suppress(ImportError):
+        importlib.import_module("ssl")
     try:
         library = ffi.dlopen(name)
     except OSError as problem:
