@@ -1,6 +1,7 @@
 """A counter that survives crashes. Run it as: python counter.py h1:7001 h1:7001,h2:7001,h3:7001
 
-The first argument is the copy's own address.
+The first argument is the copy's own address. All copies need the same CLUSTER_SECRET, such as one
+from `openssl rand -base64 32`.
 """
 import asyncio
 import sys
@@ -9,9 +10,8 @@ import pylibcluster as cluster
 
 
 async def main(own: str, copies: str) -> None:
-    async with cluster.Runtime(insecure=True) as runtime, cluster.Node.open(
-            runtime, f"counter.{own}", listen=own, founders=3, discovery=copies,
-            secret="of one's own, and secret") as node:
+    async with (cluster.Runtime() as runtime,
+                cluster.Node.open(runtime, f"counter.{own}", listen=own, peers=copies) as node):
         while True:
             try:
                 print(await cluster.Counter(node.registry, "count").add())

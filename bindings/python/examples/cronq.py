@@ -1,12 +1,13 @@
 """A job queue and a cron without a server: the copies of this program store the jobs and run them.
 
-    export CRONQ_SECRET=...                           the same everywhere, 16 bytes or more
-    python cronq.py copy OWN COPIES                   on each machine; OWN is one of COPIES
-    python cronq.py add COPIES 'gzip {}' /logs/*.log   adds a job for each file
-    python cronq.py every COPIES 60 report 'df -h /'  adds a job each minute
-    python cronq.py done COPIES                       prints the results
+    export CLUSTER_SECRET=...                             the same everywhere: openssl rand -base64 32
+    python cronq.py copy OWN COPIES                       on each machine; OWN is its address
+    python cronq.py add OWN COPIES 'gzip {}' /logs/*.log  adds a job for each file
+    python cronq.py every OWN COPIES 60 report 'df -h /'  adds a job each minute
+    python cronq.py done OWN COPIES                       prints the results
 
 COPIES is a list of addresses: 10.0.0.1:7400,10.0.0.2:7400,10.0.0.3:7400. A job is a shell command.
+The last three use the certificate of the copy OWN, so run them where that copy was started.
 """
 import asyncio
 import contextlib
@@ -45,9 +46,8 @@ async def run(command: str) -> bytes:
 async def copy(own: str, copies: str) -> None:
     stop = asyncio.Event()
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stop.set)
-    async with (cluster.Runtime(insecure=True) as runtime,
-                cluster.Node.open(runtime, f"cronq.{own}", listen=own, founders=3, discovery=copies,
-                                  secret=os.environ["CRONQ_SECRET"]) as node,
+    async with (cluster.Runtime() as runtime,
+                cluster.Node.open(runtime, f"cronq.{own}", listen=own, peers=copies) as node,
                 node.work() as work):
         registry = node.registry
 
@@ -104,14 +104,14 @@ async def done(registry: cluster.Registry) -> None:
         print(result.key.removeprefix("done/"), result.value.decode())
 
 
-async def main(action: str, *words: str) -> None:
+async def main(action: str, own: str, copies: str, *words: str) -> None:
     if action == "copy":
-        return await copy(*words)
-    async with (cluster.Runtime(insecure=True) as runtime,
-                cluster.Registry.connect(runtime, words[0].split(",")) as registry):
+        return await copy(own, copies)
+    async with (cluster.Runtime(credentials=f"cronq.{own}") as runtime,
+                cluster.Registry.connect(runtime, copies.split(",")) as registry):
         actions: dict[str, Callable[..., Awaitable[None]]] = {
             "add": add, "every": every, "done": done}
-        await actions[action](registry, *words[1:])
+        await actions[action](registry, *words)
 
 
 asyncio.run(main(*sys.argv[1:]))

@@ -1,5 +1,6 @@
 """Three copies form a cluster and deploy on it. Idempotency keys apply each step once, so any copy may
-be killed. Enter ends it. Run: python deploy.py 127.0.0.1:7001 127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003"""
+be killed. Enter ends it. Run: python deploy.py 127.0.0.1:7001 127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003
+All copies need the same CLUSTER_SECRET, such as one from `openssl rand -base64 32`."""
 import asyncio
 import sys
 
@@ -10,9 +11,8 @@ REPORT = 'name = "report"\nschedule = "0 2 * * *"\nshell = "echo report of $CLUS
 
 
 async def main(own: str, copies: str) -> None:
-    async with cluster.Runtime(insecure=True) as runtime, cluster.Node.open(
-            runtime, f"deploy.{own}", listen=own, founders=3, discovery=copies,
-            secret="of one's own, and secret", agent=cluster.AgentOptions()) as node:
+    async with cluster.Runtime() as runtime, cluster.Node.open(
+            runtime, f"deploy.{own}", listen=own, peers=copies, agent=cluster.AgentOptions()) as node:
         client, web = node.client(), cluster.JobSpec.parse(WEB)
         for version in "1", "2":
             web.stages[0].command.environment["VERSION"] = version

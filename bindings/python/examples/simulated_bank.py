@@ -41,7 +41,7 @@ async def scenario(sim: testing.Cluster) -> None:
 
     async def program(node: testing.Node) -> None:
         bank = banks[node.index] = Bank()
-        async with cluster.Runtime(insecure=True) as runtime, cluster.Log.open(
+        async with cluster.Runtime(secret=os.environ.get("CLUSTER_SECRET")) as runtime, cluster.Log.open(
                 runtime, "bank", machine=bank, **node.log_options()) as log:
             while True:
                 number = deposits[node.index] + 1

@@ -1,9 +1,7 @@
 """Turns copies of your program into a cluster: shared keys, locks, elections, work and tasks.
 
-    async with (cluster.Runtime(insecure=True) as runtime,
-                cluster.Node.open(runtime, "data", listen="10.0.0.1:7400", founders=3,
-                                  discovery="10.0.0.1:7400,10.0.0.2:7400,10.0.0.3:7400",
-                                  secret=secret) as node):
+    async with (cluster.Runtime() as runtime,      # All copies have the same CLUSTER_SECRET.
+                cluster.Node.open(runtime, "data", peers="a:7400,b:7400,c:7400") as node):
         await node.registry.put("config/limit", b"8")
         async with node.registry.election("nightly") as term:
             ...                # Only one copy in the cluster runs this; it is cancelled on loss.
@@ -18,13 +16,14 @@ from pylibcluster._blocking import Blocking
 from pylibcluster._caller import Stream
 from pylibcluster._client import Client
 from pylibcluster._cluster import Cluster, ClusterOptions
-from pylibcluster._enrollment import Enrollment, login
+from pylibcluster._enrollment import Enrollment, login, make_secret
 from pylibcluster._errors import (AlreadyExists, Cancelled, Closed, ClusterError, Conflict, Fenced,
                                   InvalidArgument, NoLeader, NotFound, Overloaded, PermissionDenied,
                                   ResultLost, StorageFailed, TimedOut, TooLarge, Truncated, Unsupported,
                                   WrongCluster)
 from pylibcluster._events import EventBatch, EventStream, RowChange
 from pylibcluster._executor import ExecutorEvent, Kill, Launch, Shutdown, TaskExecutor
+from pylibcluster._handlers import IncomingCall
 from pylibcluster._host_port import DialRequest, HostConnection
 from pylibcluster._http.client import HttpClient, SyncHttpClient
 from pylibcluster._link import RemoteTraceback
@@ -52,6 +51,7 @@ from pylibcluster._version import __version__
 from pylibcluster._web import OidcProvider, WebOptions
 from pylibcluster._work import (Piece, PieceOwner, Work, WorkKind, WorkMember, WorkOptions,
                                 WorkSpec, WorkStatus, piece_of)
+from pylibcluster._work_calls import OutgoingCall
 from pylibcluster.api import JobSpec
 
 __all__ = [
@@ -70,6 +70,7 @@ __all__ = [
     "TaskExecutor", "TaskOptions", "TaskUpdate", "TimedOut", "TooLarge", "TransactionResult", "Truncated", "Turn", "Unsupported",
     "DialRequest", "HostConnection", "HttpClient", "ResultLost", "SyncClient", "SyncHttpClient", "SyncStream",
     "Watch", "Work", "WorkKind", "WorkMember", "WorkOptions", "WorkSpec", "WorkStatus",
-    "WorkerFailed", "WrongCluster", "__version__", "api", "login", "piece_of", "ticks", "until_answered"]
+    "IncomingCall", "OutgoingCall", "WorkerFailed", "WrongCluster",
+    "__version__", "api", "login", "make_secret", "piece_of", "ticks", "until_answered"]
 
 show_fields({name: globals()[name] for name in __all__ if name != "JobSpec"})

@@ -8,13 +8,13 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from pylibcluster._connection import milliseconds
-from pylibcluster._library import Arguments, c_string, check, lib
+from pylibcluster._library import Arguments, c_string, check, ffi, lib, listed, text
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Enrollment:
-    """How a node on a `Runtime(managed=True)` gets its identity. Set one of `create`, `token` and
-    `adopt`. The directory keeps the identity, so later starts may pass the same options, or none."""
+    """How a node on a `Runtime()` gets its identity. Set one of `create`, `token`, `adopt` and
+    `peers`. The directory keeps the identity, so later starts may pass the same options, or none."""
     create: bool = False  # Creates a CA and a cluster of one master that enforces permissions.
     #: Joins with a token from `authority_api.create_join_token`, which decides whether the node is a member.
     token: str | None = field(default=None, repr=False)
@@ -23,7 +23,18 @@ class Enrollment:
     hosts: Sequence[str] = ()  # Further names and addresses for this master's HTTPS certificate.
     secrets_key_file: str | None = None  # For `create` and `adopt`: the secrets key to copy.
     certificate_lifetime: float | None = None  # For `create`, in seconds. None: 90 days.
-    timeout: float | None = None  # For joining. None: 8 seconds.
+    timeout: float | None = None  # For joining. None: 8 seconds, or 10 minutes with `peers`.
+    #: Founds a cluster with those of these addresses that have the `secret`, or joins theirs: see `Node.open`.
+    peers: str | Sequence[str] = ()
+    secret: str | None = field(default=None, repr=False)  # None: the variable CLUSTER_SECRET.
+    space: str = ""  # The namespace of the copies that only work, which a member must create.
+
+
+def make_secret() -> str:
+    """Returns a random secret for `Node.open` or `Runtime`. Give the same one to all copies."""
+    out = ffi.new("char**")
+    check(lib.cluster_make_secret(out))
+    return text(ffi.gc(out[0], lib.cluster_text_free))
 
 
 def enrollment_options(arguments: Arguments, enrollment: Enrollment) -> Any:
@@ -36,6 +47,10 @@ def enrollment_options(arguments: Arguments, enrollment: Enrollment) -> Any:
     options.hosts[0:len(hosts)] = [arguments.chars(host) for host in hosts]
     options.certificate_lifetime_ms = milliseconds(enrollment.certificate_lifetime)
     options.timeout_ms = milliseconds(enrollment.timeout)
+    options.peers = arguments.chars(listed(enrollment.peers))
+    is_secret_missing = enrollment.peers and enrollment.secret is None
+    options.secret = arguments.chars(os.environ.get("CLUSTER_SECRET") if is_secret_missing else enrollment.secret)
+    arguments.fill(options.space, enrollment.space)
     return options
 
 

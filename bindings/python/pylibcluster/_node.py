@@ -3,7 +3,7 @@ from __future__ import annotations
 
 import asyncio
 import pathlib
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from types import TracebackType
 from typing import Any, Self, Sequence, Unpack
 
@@ -94,12 +94,12 @@ def _agent_options(arguments: Arguments, agent: AgentOptions) -> Any:
 class Node(Part):
     """This process' place in a cluster of the program's copies.
 
-        async with cluster.Node.open(runtime, "data", listen="10.0.0.1:7400", founders=3,
-                                     discovery="file:/etc/peers", secret=secret) as node:
+        async with (cluster.Runtime() as runtime,
+                    cluster.Node.open(runtime, "data", peers="a:7400,b:7400,c:7400") as node):
             await node.registry.put("config/limit", b"8")
 
     The directory takes precedence over the options: once it belongs to a member, the node continues
-    as that member, whatever `founders`, `discovery` and `join` say. If the node fails for good (its
+    as that member, whatever `peers`, `founders` and `join` say. If the node fails for good (its
     disk failed, or it was removed from the cluster), the body of `async with` is cancelled and the
     block raises the reason.
     """
@@ -124,21 +124,30 @@ class Node(Part):
                    leads_tasks: bool = True, opens_socket: bool = True, version: str | None = None,
                    request_timeout: float | None = None, election_timeout: float | None = None,
                    secrets_key_file: FilePath | None = None, token: str | None = None,
-                   web: WebOptions | str | None = None, enrollment: Enrollment | None = None) -> Node:
-        """Opens a node without waiting for the cluster. Calls to the registry wait until there is a
-        leader.
+                   web: WebOptions | str | None = None, enrollment: Enrollment | None = None,
+                   peers: str | Sequence[str] = ()) -> Node:
+        """Opens a node. Calls to the registry wait until there is a leader.
 
-        An empty directory becomes a member's in one of three ways. With `founders=1`, this node is
-        a cluster of its own. With `founders=3`, a `discovery` (addresses, "file:PATH",
-        "dns:NAME:PORT" or "exec:COMMAND") and a `secret` of at least 16 bytes, it founds a cluster
+        Copies with the same `peers` (addresses, "file:PATH", "dns:NAME:PORT" or "exec:COMMAND") and
+        `secret` form a cluster with mutual TLS. The secret defaults to the variable CLUSTER_SECRET,
+        and `listen` to the port of the peers. The first `voters` (3) copies become members, and
+        further ones only work. The first open of a directory waits until the cluster has admitted
+        it, for at most 10 minutes, and may be cancelled. Each such node needs a `Runtime()` of its
+        own. `enrollment` has further settings, and joins by a token instead.
+
+        On a runtime that has its own security, the call does not wait, and an empty directory
+        becomes a member's in one of three ways. With `founders=1`, this node is a cluster of its
+        own. With `founders=3`, a `discovery` and a `secret` of at least 16 bytes, it founds a cluster
         together with others that have the same settings. With `join`, it joins by a token that a
-        member issued for this address. `enrollment` replaces these in a cluster that has its own CA;
-        the first call with a token waits for the masters.
+        member issued for this address.
 
         `secrets_key_file` is the path of the key that encrypts secrets for tasks, the same for all
         members. `token` is for requests that tools make through the socket of a node that is no
         member. `web` serves the web UI at an address, "127.0.0.1:5050".
         """
+        if peers:
+            enrollment = enrollment or Enrollment()
+            enrollment = replace(enrollment, peers=peers, secret=enrollment.secret if secret is None else secret)
         node = cls(runtime)
         arguments = Arguments()
         options = arguments.struct("cluster_node_options")
@@ -156,10 +165,15 @@ class Node(Part):
         options.enrollment = ffi.NULL if enrollment is None else enrollment_options(arguments, enrollment)
         options.log = arguments.struct("cluster_log_options")
         log_times(options.log, request_timeout, election_timeout)
+        cancel_tag = next(runtime._tags)
+        if enrollment is not None:
+            options.enrollment.cancel_tag = cancel_tag
 
-        async def open_it() -> None:
+        # It holds `arguments`, which must outlive a caller that is cancelled.
+        async def open_it(kept: Arguments = arguments) -> None:
             out = ffi.new("cluster_node**")
-            await runtime._checked_in_thread(lib.cluster_node_open, runtime._runtime, options, out)
+            await runtime._checked_in_thread(lib.cluster_node_open, runtime._runtime, options, out,
+                                             is_long=enrollment is not None)
             node._node = out[0]
             handle = lib.cluster_node_registry(out[0])
             if handle != ffi.NULL:
@@ -167,12 +181,19 @@ class Node(Part):
             node._watch_tag = runtime._stream(node._on_event)
             check(lib.cluster_node_watch(out[0], node._watch_tag))
 
+        runtime._enrolling.add(cancel_tag)
         try:
             await runtime._open(node, open_it)
+        except asyncio.CancelledError:
+            if runtime._runtime is not None:
+                lib.cluster_enrollment_cancel(runtime._runtime, cancel_tag)
+            raise
         except InvalidArgument as failure:
             if not founders and not join and not enrollment:
-                failure.add_note("An empty directory becomes a member's by `founders` or `join`.")
+                failure.add_note("An empty directory becomes a member's by `peers`, `founders` or `join`.")
             raise
+        finally:
+            runtime._enrolling.remove(cancel_tag)
         return node
 
     def _on_event(self, event: Event) -> None:
@@ -188,7 +209,8 @@ class Node(Part):
 
     @property
     def registry(self) -> Registry:
-        """The cluster's keys, with watches, locks, elections and shared work."""
+        """The cluster's keys, with watches, locks, elections and shared work. At a copy that only
+        works, it has the keys of that copy's namespace, and no log."""
         if self._registry is None:
             raise Unsupported("an agent that is no member has no registry; take one by "
                               "Registry.connect", code=16, name="unsupported")
@@ -236,14 +258,12 @@ class Node(Part):
         await self._runtime._ask(lib.cluster_node_stop_agent, self._handle(), int(kill_tasks))
 
     def work(self, **options: Unpack[WorkOptions]) -> Opening[Work]:
-        """Opens shared work as `Registry.work` does; the member's name defaults to this node's
-        address."""
+        """Opens shared work as `Registry.work` does, and calls between the copies. The member's name
+        defaults to this node's address, and the space to that of its enrollment."""
         check_options("work()", options, WorkOptions)
 
         async def open_it() -> Work:
-            if "member" not in options:
-                options["member"] = (await self.status()).endpoint
-            return await self.registry.work(**options)
+            return await Work._open(self.registry, options, self._node)
 
         return Opening(open_it())
 

@@ -471,6 +471,15 @@ class Registry(LogView):
                    space="")
         await future
 
+    async def set_namespace(self, name: str, *, keys_max: int = 0, bytes_max: int = 0,
+                            timeout: float | None = None) -> None:
+        """Creates a namespace for the option `space`, or changes its limits. 0: no limit."""
+        arguments = Arguments()
+        tag, future = self._runtime._number()
+        self._call(arguments, tag, lib.cluster_registry_set_namespace, arguments.slice(name), keys_max, bytes_max,
+                   timeout=timeout, space="")
+        await future
+
     def _turn_options(self, arguments: Arguments, ttl: float, patience: float | None, space: str,
                       is_shared: bool = False) -> Any:
         options = arguments.struct("cluster_lock_options")

@@ -2,8 +2,10 @@
 from __future__ import annotations
 
 import asyncio
+import concurrent.futures
 import contextlib
 import functools
+import inspect
 import itertools
 import json
 import logging
@@ -16,7 +18,7 @@ import weakref
 from types import TracebackType
 from typing import Any, Awaitable, Callable, Coroutine, Generator, Iterator, ParamSpec, Self, TypeVar
 
-from pylibcluster._errors import ClusterError, error_of, with_reason
+from pylibcluster._errors import ClusterError, InvalidArgument, error_of, with_reason
 from pylibcluster._host_port import Dial, Dials, HostConnection, accept
 from pylibcluster._library import Arguments, FilePath, check, ffi, lib, refused, text
 from pylibcluster._logging import lowest_level, write_line
@@ -108,6 +110,7 @@ class Part:
 
 
 _Part = TypeVar("_Part", bound=Part)
+_Value = TypeVar("_Value")
 _Given = ParamSpec("_Given")
 
 
@@ -147,6 +150,18 @@ def opening(open_it: Callable[_Given, Coroutine[Any, Any, _Part]]
         return Opening(open_it(*given, **named))
 
     return begin
+
+
+def is_async(function: object) -> bool:
+    return inspect.iscoroutinefunction(function) or inspect.iscoroutinefunction(getattr(function, "__call__", None))
+
+
+async def outlast_cancellation(done: asyncio.Future[_Value]) -> _Value:
+    """Waits for a thread's result even if this task is cancelled, because the thread cannot be."""
+    while not done.done():
+        with contextlib.suppress(asyncio.CancelledError):
+            await asyncio.wait([done])
+    return done.result()
 
 
 class Guard:
@@ -192,10 +207,11 @@ class _Reader:
 class Runtime:
     """Threads, network and certificates for everything that is opened on it, in one event loop.
 
-    Connections need either `certificate`, `key` and `authorities`, which name PEM files and are
-    read again when they change, or `insecure=True` for plain text. In a cluster with its own CA,
-    `managed=True` takes the certificates of the one node that is opened with an `Enrollment`, and
-    `credentials` those in a directory of `login`. Use it with `async with`, or call `close`.
+    Without options, the runtime takes the certificates of the one node that is opened on it with
+    `peers` or an `Enrollment`; `managed=True` says the same. For anything else, choose one of these:
+    a `secret` that all processes have (see `make_secret`); `certificate`, `key` and `authorities`,
+    which name PEM files and are read again when they change; the `credentials` in a directory of
+    `login`; or `insecure=True` for plain text. Use it with `async with`, or call `close`.
 
     `logger` receives the library's log lines in the event loop, from the level on that it has now.
     `workers_max` limits the threads that call a `ReplicatedState`; 0 selects the default.
@@ -211,7 +227,8 @@ class Runtime:
     def __init__(self, *, certificate: FilePath | None = None, key: FilePath | None = None,
                  authorities: FilePath | None = None, insecure: bool = False, managed: bool = False,
                  credentials: FilePath | None = None, logger: logging.Logger | None = None,
-                 workers_max: int = 0, dial: Dial | None = None, dial_timeout: float | None = None) -> None:
+                 workers_max: int = 0, dial: Dial | None = None, dial_timeout: float | None = None,
+                 secret: str | None = None) -> None:
         self._loop = asyncio.get_running_loop()
         self._process = os.getpid()
         self._tags = itertools.count(1)
@@ -222,8 +239,10 @@ class Runtime:
         arguments = Arguments()
         options = arguments.struct("cluster_runtime_options")
         options.queue = self._queue
-        options.certificate, options.key, options.authorities, options.credentials = map(
-            arguments.chars, (certificate, key, authorities, credentials))
+        security = certificate, key, authorities, credentials, secret
+        options.certificate, options.key, options.authorities, options.credentials, options.secret = map(
+            arguments.chars, security)
+        managed = managed or (not insecure and all(given is None for given in security))
         options.insecure, options.managed, options.workers_max = int(insecure), int(managed), workers_max
         if logger is not None:
             options.log_level = lowest_level(logger)
@@ -247,6 +266,7 @@ class Runtime:
         self._futures: dict[int, asyncio.Future[int]] = {}
         self._parts: list[Part] = []
         self._opening: set[asyncio.Task[Any]] = set()
+        self._enrolling: set[int] = set()  # The `cancel_tag` of each node that waits for its peers.
         self._closing: asyncio.Task[None] | None = None
         self._descriptor = lib.cluster_queue_descriptor(self._queue)
         self._loop.add_reader(self._descriptor, _Reader(self))
@@ -360,6 +380,8 @@ class Runtime:
         await asyncio.shield(self._closing)
 
     async def _close_all(self) -> None:
+        for tag in self._enrolling:
+            lib.cluster_enrollment_cancel(self._runtime, tag)
         await asyncio.gather(*self._opening, return_exceptions=True)
         for part in reversed(self._parts.copy()):
             await part.close()
@@ -409,20 +431,38 @@ class Runtime:
         except asyncio.CancelledError:
             await part._undo_opening(task)
             raise
+        except InvalidArgument as failure:
+            if "no security was chosen" in str(failure):
+                failure.add_note("Open a node with `peers`, or give the Runtime a `secret` or certificates.")
+            raise
 
     async def _in_thread(self, function: Callable[..., Any], *arguments: Any) -> Any:
         """Runs a blocking call on a thread, because it waits for the disk or for other threads
         to end."""
         return await self._loop.run_in_executor(None, function, *arguments)
 
-    async def _checked_in_thread(self, function: Callable[..., int], *arguments: Any) -> None:
-        """Does the same and raises the call's error. Error texts are kept per thread, so this
+    async def _in_own_thread(self, function: Callable[[], Any], name: str = "cluster-open") -> Any:
+        """Does the same for a call that may wait for long, or for other such calls: the loop's pool
+        has only a few threads. It ignores cancellation."""
+        done: concurrent.futures.Future[Any] = concurrent.futures.Future()
+
+        def body() -> None:
+            try:
+                done.set_result(function())
+            except BaseException as failure:
+                done.set_exception(failure)
+
+        threading.Thread(target=body, name=name, daemon=True).start()
+        return await outlast_cancellation(asyncio.wrap_future(done, loop=self._loop))
+
+    async def _checked_in_thread(self, function: Callable[..., int], *arguments: Any, is_long: bool = False) -> None:
+        """Runs a blocking call and raises its error. Error texts are kept per thread, so this
         reads the text there."""
         def call() -> Exception | None:
             code = function(*arguments)
             return None if code == 0 else refused(code)
 
-        failure = await self._in_thread(call)
+        failure = await (self._in_own_thread(call) if is_long and not self._copy else self._in_thread(call))
         if failure is not None:
             raise failure
 

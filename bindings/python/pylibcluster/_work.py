@@ -2,17 +2,18 @@
 from __future__ import annotations
 
 import asyncio
-import inspect
 import threading
 from dataclasses import dataclass
 from types import TracebackType
 from typing import (TYPE_CHECKING, Any, Awaitable, Callable, Coroutine, Mapping, NamedTuple,
-                    TypedDict, Unpack, overload)
+                    TypedDict, TypeVar, Unpack, overload)
 
-from pylibcluster._errors import Closed, ClusterError
+from pylibcluster._errors import Closed, ClusterError, InvalidArgument
+from pylibcluster._handlers import Handler, Server
 from pylibcluster._library import Arguments, bytes_of, c_message, c_string, check, ffi, lib, text
 from pylibcluster._options import check_options
-from pylibcluster._runtime import Event, Part
+from pylibcluster._runtime import Event, Part, is_async
+from pylibcluster._work_calls import Body, OutgoingCall, Target
 
 if TYPE_CHECKING:
     from pylibcluster._registry import Registry
@@ -21,11 +22,13 @@ if TYPE_CHECKING:
 class WorkOptions(TypedDict, total=False):
     """Options of this copy."""
     address: str  # Where others reach this copy's service. Any text.
-    member: str  # This copy's name. Default: a random one.
+    member: str  # This copy's name. Default: the node's address, or without a node a random one.
     attributes: Mapping[str, str]  # {"rack": "a"}, for `spread_over`.
     capacity: str  # "cpus:4": the total that its pieces may use.
-    ttl: float  # Seconds until others replace a copy that has died. Default: 0.8.
+    ttl: float  # Seconds until others replace a copy that has died. Default: 3.
     space: str  # The namespace of the keys used.
+    #: A piece goes only to a copy whose version is at least that of its earlier owners. Default: 0.
+    version: int
 
 
 class WorkSpec(TypedDict, total=False):
@@ -64,6 +67,7 @@ class WorkMember:
     is_self: bool
     is_leaving: bool
     is_coordinator: bool
+    version: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,6 +123,7 @@ class Piece:
 
 Run = Callable[[Piece], Coroutine[Any, Any, Any]] | Callable[[Piece], None]
 Health = Callable[[Piece], Awaitable[Any]]
+_Served = TypeVar("_Served", bound=Handler)
 
 
 async def _on_thread(run: Callable[[Piece], Any], piece: Piece) -> None:
@@ -126,30 +131,7 @@ async def _on_thread(run: Callable[[Piece], Any], piece: Piece) -> None:
     piece until the function has returned."""
     if piece._work._runtime._copy:
         raise TypeError("threads are not simulated: write it with `async def`")
-    loop = asyncio.get_running_loop()
-    done: asyncio.Future[None] = loop.create_future()
-
-    def end(failure: BaseException | None) -> None:
-        if failure is None:
-            done.set_result(None)
-        else:
-            done.set_exception(failure)
-
-    def body() -> None:
-        failure = None
-        try:
-            run(piece)
-        except BaseException as raised:
-            failure = raised
-        loop.call_soon_threadsafe(end, failure)
-
-    threading.Thread(target=body, name=f"{piece.kind} {piece.number}", daemon=True).start()
-    while not done.done():
-        try:
-            await asyncio.shield(done)
-        except asyncio.CancelledError:
-            pass  # The function learns it from `piece.wait`.
-    done.result()
+    await piece._work._runtime._in_own_thread(lambda: run(piece), f"{piece.kind} {piece.number}")
 
 
 def _owner(row: Any) -> PieceOwner:
@@ -197,6 +179,17 @@ class WorkKind:
             if code != lib.CLUSTER_E_TOO_LARGE:
                 check(code)
             capacity *= 16
+
+    async def call(self, key: str | bytes, handler: str, body: Body = b"", *, timeout: float | None = None) -> bytes:
+        """Works like `Work.call`, but for the owner of the key. It waits until the piece is ready,
+        and follows it if it moves. A copy that has lost the piece never answers: a call that it has
+        begun raises `Fenced`."""
+        return await Target(self._work, key, self.name).call(handler, body, timeout)
+
+    def open_call(self, key: str | bytes, handler: str, body: Body = b"", *,
+                  timeout: float | None = None) -> OutgoingCall:
+        """Works like `Work.open_call`, but for the owner of the key."""
+        return Target(self._work, key, self.name).open_call(handler, body, timeout)
 
     def watch(self, observer: Callable[[list[PieceOwner]], None]) -> None:
         """Calls `observer` in the event loop with all pieces once they are known, and then with
@@ -314,6 +307,7 @@ class Work(Part):
 
             ...
             shard.owner("some key").address    # Works in any copy and asks nobody.
+            await shard.call("some key", "get")    # Runs a handler of `serve` at that owner.
 
     At its end, `async with` calls `leave`, which hands the pieces over to other copies. `close`
     alone is faster, but the others take over only after they have noticed.
@@ -325,9 +319,10 @@ class Work(Part):
         self._running: dict[int, _Running] = {}
         self._late: list[int] = []  # Pieces that were assigned during closing.
         self._tags: list[int] = []
+        self._servers: list[Server] = []
 
     @classmethod
-    async def _open(cls, registry: Registry, options: WorkOptions) -> Work:
+    async def _open(cls, registry: Registry, options: WorkOptions, node: Any = None) -> Work:
         work = cls(registry)
         arguments = Arguments()
         given = arguments.struct("cluster_work_options")
@@ -338,12 +333,17 @@ class Work(Part):
         attributes = options.get("attributes", {})
         given.attributes, given.attribute_count = arguments.pairs(attributes), len(attributes)
         given.ttl_ms = round(options.get("ttl", 0) * 1000)
+        if not 0 <= (version := options.get("version", 0)) < 2**32:
+            raise InvalidArgument(f"version is {version}; take a number from 0 to {2**32 - 1}")
+        given.version = version
 
-        async def open_it() -> None:
+        # It holds `arguments`, which must outlive a caller that is cancelled.
+        async def open_it(kept: Arguments = arguments) -> None:
             registry._handle()
             out = ffi.new("cluster_work**")
-            await work._runtime._checked_in_thread(lib.cluster_work_open, registry._registry, given,
-                                                   out)
+            function, on = (lib.cluster_work_open, registry._registry) if node is None else (
+                lib.cluster_node_open_work, node)
+            await work._runtime._checked_in_thread(function, on, given, out)
             work._work = out[0]
 
         await work._runtime._open(work, open_it, registry._inner)
@@ -407,13 +407,53 @@ class Work(Part):
         """Returns a kind of work that other copies run, to look up its owners."""
         return WorkKind(self, name, {})
 
+    @overload
+    def serve(self, name: str, handler: _Served, *, threads_max: int = 32) -> _Served: ...
+
+    @overload
+    def serve(self, name: str, handler: None = None, *, threads_max: int = 32) -> Callable[[_Served], _Served]: ...
+
+    def serve(self, name: str, handler: Handler | None = None, *, threads_max: int = 32) -> Any:
+        """Lets all copies call `handler(call)` by this name; `call` is an `IncomingCall`. It also
+        works as a decorator. Calls need a work from `node.work()`.
+
+        The handler returns the response: bytes, a text, or None for an empty one. A `ClusterError`
+        reaches the caller with its class. Any other exception reaches it as a `ClusterError` with
+        its text, and also goes to the event loop's exception handler.
+
+        A coroutine runs as a task, which is cancelled when nobody waits for its response. A plain
+        function runs on one of `threads_max` threads, and learns of that from `call.wait`.
+        """
+        if handler is None:
+            return lambda function: self.serve(name, function, threads_max=threads_max)
+        server = Server(self, name, handler, threads_max)
+        check(lib.cluster_work_serve(self._handle(), c_string(name), self._stream(server.on_event)))
+        self._servers.append(server)
+        return handler
+
+    async def call(self, member: str, handler: str, body: Body = b"", *, timeout: float | None = None) -> bytes:
+        """Runs a handler at the copy with this name, which may be this one, and returns its
+        response. It waits for a copy that is absent or busy, for `timeout` seconds (default: 30).
+        Cancelling the caller cancels the handler.
+
+        A handler runs at most once for each call. If an error's `may_have_been_applied` is false,
+        it never ran and never will. A body and a response have up to 256 MiB each.
+        """
+        return await Target(self, member).call(handler, body, timeout)
+
+    def open_call(self, member: str, handler: str, body: Body = b"", *, timeout: float | None = None) -> OutgoingCall:
+        """Starts a call that has a stream of bytes in each direction, and by default no timeout."""
+        return Target(self, member).open_call(handler, body, timeout)
+
+    def _close_call(self, call: int) -> None:
+        if self._work is not None:
+            lib.cluster_work_close_call(self._work, call)
+
     def _start(self, piece: Piece, run: Run) -> None:
         if self._closing is not None:
             self._late.append(piece._id)
             return
-        is_async = inspect.iscoroutinefunction(run) or inspect.iscoroutinefunction(
-            getattr(run, "__call__", None))
-        body = run(piece) if is_async else _on_thread(run, piece)
+        body = run(piece) if is_async(run) else _on_thread(run, piece)
         assert body is not None
         self._running[piece._id] = _Running(self, piece, body)
 
@@ -424,9 +464,10 @@ class Work(Part):
     async def members(self) -> list[WorkMember]:
         """Returns the copies that take part, as this one knows them, the oldest first."""
         def members(event: Event) -> list[WorkMember]:
+            versions = ffi.cast("uint32_t*", event.handle)
             return [WorkMember(text(row.member), text(row.address), bool(row.is_self),
-                               bool(row.is_leaving), bool(row.is_coordinator))
-                    for row in event.rows("cluster_work_copy")]
+                               bool(row.is_leaving), bool(row.is_coordinator), versions[i])
+                    for i, row in enumerate(event.rows("cluster_work_copy"))]
 
         found: list[WorkMember] = await self._runtime._ask_for(members, lib.cluster_work_copies,
                                                                self._handle())
@@ -442,7 +483,8 @@ class Work(Part):
         running = list(self._running.values())
         for one in running:
             one.stop("leaving")
-        await asyncio.gather(*(one.task for one in running), return_exceptions=True)
+        await asyncio.gather(*(one.task for one in running), *(server.close() for server in self._servers),
+                             return_exceptions=True)
         for piece in self._late:
             self._answer(piece, lib.CLUSTER_PIECE_STOPPED)
         work, self._work = self._work, None

@@ -1,7 +1,7 @@
 """Run it as: python -m pylibcluster.demo
 
-Three copies of a program in one process form a cluster, share out six pieces of work, and continue
-after the leader has gone.
+Three copies of a program in one process form a secure cluster, share out six pieces of work, call
+their owners, and continue after the leader has gone.
 """
 from __future__ import annotations
 
@@ -28,26 +28,26 @@ class Copy:
         self.node = node
         self.pieces: set[int] = set()
         self._changed = changed
-        work.provide("shard", self.serve, count=6)
+        self.shards = work.provide("shard", self.serve, count=6)
+        work.serve("name", lambda call: name)
 
     async def serve(self, piece: cluster.Piece) -> None:
         self.pieces.add(piece.number)
         piece.ready()
         self._changed.set()
         try:
-            # A real program would answer requests here until it is cancelled.
+            # A real program would keep the shard's data here until it is cancelled.
             await asyncio.Event().wait()
         finally:
             self.pieces.remove(piece.number)
 
 
-async def start(name: str, folder: str, own: str, copies: list[str],
+async def start(name: str, folder: str, own: str, copies: list[str], secret: str,
                 changed: asyncio.Event) -> Copy:
-    runtime = cluster.Runtime(insecure=True)
-    node = await cluster.Node.open(runtime, f"{folder}/{name}", listen=own, founders=3,
-                                   discovery=copies, secret="of one's own, and secret")
+    runtime = cluster.Runtime()
+    node = await cluster.Node.open(runtime, f"{folder}/{name}", listen=own, peers=copies, secret=secret)
     status = await node.serving()
-    print(f"{name} is member {status.self} of {status.voters}")
+    print(f"{name} is member {status.self}")
     return Copy(name, runtime, node, await node.work(member=name), changed)
 
 
@@ -57,14 +57,15 @@ async def shared_out(copies: list[Copy], changed: asyncio.Event) -> None:
         await changed.wait()
     for copy in copies:
         print(f"{copy.name} has the shards {', '.join(map(str, sorted(copy.pieces)))}")
+    print((await copies[0].shards.call("apple", "name")).decode(), "answers for the key \"apple\"")
 
 
 async def main() -> None:
     addresses = [f"127.0.0.1:{free_port()}" for _ in range(3)]
-    changed = asyncio.Event()
+    secret, changed = cluster.make_secret(), asyncio.Event()
     with tempfile.TemporaryDirectory() as folder:
         copies = list(await asyncio.gather(*(
-            start(name, folder, own, addresses, changed)
+            start(name, folder, own, addresses, secret, changed)
             for name, own in zip(["ann", "bob", "eve"], addresses))))
         await shared_out(copies, changed)
         print("together they count to", await cluster.Counter(copies[0].node.registry, "n").add())

@@ -12,6 +12,11 @@
 Each copy has its own event loop, in which `cluster.Runtime`, everything opened on it, asyncio,
 `time` and `random` work as usual. A crash ends a copy without any further effect: not even a
 `finally` runs. The same seed gives the same run, event for event.
+
+`Node.open(runtime, "data", peers=node.addresses)` and calls between copies work too. All peers
+vote, however many they are; one without `listen` takes the peer at its node's index. A plain
+function as a handler runs at once, and cannot block. Not simulated: TLS and the check of the
+secret, the CA, copies that only work, agents, and threads.
 """
 from __future__ import annotations
 
@@ -98,7 +103,7 @@ class Node:
 
     @property
     def addresses(self) -> list[str]:
-        """The addresses of all nodes, for `discovery`."""
+        """The addresses of all nodes, for `peers` or `discovery`."""
         return [node.address for node in self.sim.nodes]
 
     def log_options(self, port: int = 7000) -> LogOptions:

@@ -1,5 +1,6 @@
 """Runs the examples as a reader would."""
 import asyncio
+import contextlib
 import hashlib
 import json
 import os
@@ -12,7 +13,7 @@ import sys
 import time
 
 import pylibcluster as cluster
-from conftest import PATIENCE, free_port
+from conftest import PATIENCE, eventually, free_port
 
 EXAMPLES = pathlib.Path(__file__).parent.parent / "examples"
 
@@ -23,7 +24,8 @@ class Copies:
     def __init__(self, folder, program, *words, **named):
         self.addresses = [f"127.0.0.1:{free_port()}" for _ in range(3)]
         self._command = [sys.executable, "-u", EXAMPLES / program, *words]
-        self._named = {"cwd": folder, "text": True, **named}
+        self._named = {"cwd": folder, "text": True, "env": {**os.environ, "CLUSTER_SECRET": cluster.make_secret()},
+                       **named}
         self.running = {}
         for address in self.addresses:
             self.start(address)
@@ -69,7 +71,18 @@ def test_the_counter_survives_the_loss_of_a_copy(tmp_path):
         assert after == sorted(set(after))
 
 
-# In seconds. docs/library/examples.md promises 5 while two of three copies are running; busy machines take longer.
+def test_every_copy_greets_the_first(tmp_path):
+    with Copies(tmp_path, "greet.py", stdout=subprocess.PIPE) as copies:
+        first = copies.running[copies.addresses[0]]
+        missing = {f"{other} greets {copies.addresses[0]}" for other in copies.addresses}
+        while missing:
+            assert select.select([first.stdout], [], [], PATIENCE)[0], missing
+            line = first.stdout.readline()
+            assert line, missing
+            missing.discard(line.strip())
+
+
+# In seconds. A tick waits for an election and for the lease of a dead copy; busy machines take longer.
 TICK_LATE_MAX = 20
 
 
@@ -102,19 +115,23 @@ class Queue:
                 pass  # The leader may be changing.
 
 
-def test_jobs_are_done_once_and_no_tick_is_lost_while_copies_die_and_stand_still(run, tmp_path):
+def test_jobs_are_done_once_and_no_tick_is_lost_while_copies_die_and_stand_still(tmp_path):
     library = pathlib.Path(os.__file__).parent
     files = {str(file): file for file in sorted(library.rglob("*.py"))[:300]}
-    environment = {**os.environ, "CRONQ_SECRET": "only the copies know it"}
 
-    async def body(runtime):
-        with Copies(tmp_path, "cronq.py", "copy", env=environment) as copies:
+    async def body():
+        async with contextlib.AsyncExitStack() as stack:
+            copies = stack.enter_context(Copies(tmp_path, "cronq.py", "copy"))
+            own = copies.addresses[0]
+
             async def cronq(action, *words):
                 program = await asyncio.create_subprocess_exec(
-                    sys.executable, EXAMPLES / "cronq.py", action, ",".join(copies.addresses),
-                    *words)
+                    sys.executable, EXAMPLES / "cronq.py", action, own, ",".join(copies.addresses),
+                    *words, cwd=tmp_path)
                 assert await program.wait() == 0
 
+            await eventually((tmp_path / f"cronq.{own}" / "pki" / "identity.json").exists)
+            runtime = await stack.enter_async_context(cluster.Runtime(credentials=tmp_path / f"cronq.{own}"))
             client = await cluster.Registry.connect(runtime, copies.addresses, request_timeout=1)
             await client.get("anything", timeout=PATIENCE)
             queue = Queue(client, len(files))
@@ -147,7 +164,7 @@ def test_jobs_are_done_once_and_no_tick_is_lost_while_copies_die_and_stand_still
             ticks = [int(name.removeprefix("beat@")) for name in queue.late]
             assert ticks == list(range(ticks[0], ticks[0] + len(ticks))), "a tick is missing"
 
-    run(body)
+    asyncio.run(asyncio.wait_for(body(), PATIENCE * 2))
 
 
 def test_the_simulated_bank_counts_deposits_once_unless_it_is_told_not_to():

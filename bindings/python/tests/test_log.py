@@ -149,7 +149,8 @@ def test_errors_are_exceptions_that_say_what_would_be_right(run, alone, tmp_path
     run(body)
     with pytest.raises(cluster.InvalidArgument, match="insecure"):
         async def unsaid():
-            cluster.Runtime()
+            async with cluster.Runtime() as runtime:
+                await cluster.Log.open(runtime, **alone)
 
         asyncio.run(unsaid())
 

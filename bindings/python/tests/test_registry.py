@@ -149,6 +149,10 @@ def test_namespaces_keep_keys_apart(run, alone):
     async def body(registry):
         with pytest.raises(cluster.NotFound):
             await registry.put("key", b"x", space="team")
+        await registry.set_namespace("team", keys_max=1)
+        await registry.put("key", b"x", space="team")
+        with pytest.raises(cluster.ClusterError, match="team"):
+            await registry.put("other", b"x", space="team")
         assert await registry.get("key") is None
 
     with_registry(run, alone, body)
