@@ -38,7 +38,7 @@ type call struct {
 	give   func()        // Releases what `decode` made if nobody takes it.
 	over   func()        // Called at the end if nobody waits on `end`.
 	number uint64
-	result []byte // Gathered proposals only.
+	result []byte // Gathered proposals and calls between copies only.
 	err    error
 }
 
@@ -71,6 +71,14 @@ func (t *callTable) addStream(handler func(*event)) uint64 {
 	t.streams[tag] = handler
 	t.mutex.Unlock()
 	return tag
+}
+
+// unusedTag returns a tag that no call or stream will get.
+func (t *callTable) unusedTag() uint64 {
+	t.mutex.Lock()
+	defer t.mutex.Unlock()
+	t.next++
+	return t.next
 }
 
 func (t *callTable) remove(tag uint64) {

@@ -24,6 +24,9 @@ func startOf(data []byte) unsafe.Pointer {
 	return unsafe.Pointer(&data[0])
 }
 
+// charsOf is startOf for a parameter of the type `const char*`.
+func charsOf(data []byte) *C.char { return (*C.char)(startOf(data)) }
+
 func startOfText(text string) unsafe.Pointer {
 	if len(text) == 0 {
 		return nil
@@ -75,6 +78,13 @@ func askedWith(ctx context.Context) C.asked {
 		left = 1
 	}
 	return C.asked{timeout_ms: milliseconds(left)}
+}
+
+// isCancelled reports whether the library must be told that the context has ended. It meets a
+// deadline by itself, and its error then says what it has waited for.
+func isCancelled(ctx context.Context) bool {
+	_, hasDeadline := ctx.Deadline()
+	return ctx.Err() == context.Canceled || ctx.Err() != nil && !hasDeadline
 }
 
 // arena holds C memory for arguments that contain pointers to pointers.

@@ -11,23 +11,27 @@ import "C"
 
 import (
 	"context"
+	"sync"
 	"time"
 )
 
-// Enrollment says how a node on a Managed runtime gets its identity from the cluster's own CA. Set
-// one of Create, Token and Adopt. The directory keeps the identity, so later starts may pass the
-// same options, or none.
+// Enrollment says how a node gets its identity from the cluster's own CA. Set one of Create, Token
+// and Adopt, or none if the NodeOptions have a Secret and Peers. The directory keeps the identity,
+// so later starts may pass the same options, or none.
 type Enrollment struct {
 	Create bool // Creates a CA and a cluster of one master that enforces permissions.
 	// Joins with a token from Client.CreateJoinToken, which decides whether the node is a member.
 	Token string
 	Adopt string // Takes over the identity in this folder (cert.pem, key.pem, ca.pem).
 
-	Advertise           string        // Where the others reach this master. Empty: the node's Listen.
+	Advertise           string        // Where the others reach this node. Empty: its Listen.
 	Hosts               []string      // Further names and addresses for its HTTPS certificate.
 	SecretsKeyFile      string        // For Create and Adopt: the secrets key to copy.
 	CertificateLifetime time.Duration // For Create. 0: 90 days.
-	Timeout             time.Duration // For joining. 0: 8 seconds.
+	// For joining. 0: until the context's deadline, or else 8 seconds, or 10 minutes with Peers.
+	Timeout time.Duration
+	// With Peers: the namespace of the copies that only work. The leader's value counts.
+	Space string
 }
 
 func (e *Enrollment) in(memory *arena) *C.cluster_enrollment {
@@ -41,7 +45,39 @@ func (e *Enrollment) in(memory *arena) *C.cluster_enrollment {
 	given.secrets_key_file = memory.chars(e.SecretsKeyFile)
 	given.certificate_lifetime_ms = milliseconds(e.CertificateLifetime)
 	given.timeout_ms = milliseconds(e.Timeout)
+	given.space = memory.text(e.Space)
 	return given
+}
+
+// limitEnrollment makes the context and the runtime's Close end the wait of an enrollment. Call
+// `done` after the wait, while the runtime is still open.
+func (r *Runtime) limitEnrollment(ctx context.Context, given *C.cluster_enrollment) (done func()) {
+	if left := askedWith(ctx).timeout_ms; left != 0 && (given.timeout_ms == 0 || left < given.timeout_ms) {
+		given.timeout_ms = left
+	}
+	tag := C.uint64_t(r.calls.unusedTag())
+	given.cancel_tag = tag
+	isOver := make(chan struct{})
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		for ended := ctx.Done(); ; ended = nil {
+			select {
+			case <-isOver:
+				return
+			case <-r.closing.Done():
+				C.cluster_enrollment_cancel(r.runtime, tag)
+				return
+			case <-ended:
+				if isCancelled(ctx) {
+					C.cluster_enrollment_cancel(r.runtime, tag)
+				}
+			}
+		}
+	})
+	return func() {
+		close(isOver)
+		watcher.Wait()
+	}
 }
 
 // Login stores a user's credentials for RuntimeOptions.Credentials, or brings them up to date. Call it

@@ -16,20 +16,27 @@ import (
 // NodeOptions are the options of a node. All copies of a program use the same ones, except for the
 // Directory and the address where it Listens, "host:port".
 //
-// An empty directory becomes a member's in one of three ways. With Founders 1, the node is a
-// cluster of its own. With more Founders, it founds a cluster together with others that have the
-// same settings, are found by Discovery and prove that they know the Secret; if that cluster exists
-// already, it joins it. With Join, a token from `cluster members add`, it joins that token's
-// cluster. Once the directory belongs to a member, these settings are ignored.
+// With Secret and Peers, the copies found or join a cluster that has its own CA and uses mutual
+// TLS. The first Voters copies become members, and further ones only work: they use keys, pieces
+// and calls, but store no log and get none of the cluster's private keys.
+//
+// On a runtime with its own certificates, an empty directory becomes a member's in one of three
+// ways. With Founders 1, the node is a cluster of its own. With more Founders, it founds a cluster
+// together with others that have the same settings, are found by Discovery and prove that they know
+// the Secret; if that cluster exists already, it joins it. With Join, a token from `cluster members
+// add`, it joins that token's cluster. Once the directory belongs to a member, these settings are
+// ignored.
 type NodeOptions struct {
 	Directory string
-	Listen    string // Empty: the address that the members know.
+	Listen    string // Empty: the address that the members know, or the port of the Peers.
 	Founders  int
 	// "10.0.0.1:7400,10.0.0.2:7400", "file:PATH", "dns:NAME:PORT" or "exec:COMMAND".
 	Discovery string
-	Secret    string // At least 16 bytes.
-	Join      string
-	Voters    int // The number of voters that the cluster maintains. 0: 3.
+	// With Peers, at least 32 characters that look random: see SecretFromEnvironment and MakeSecret.
+	// With Founders, at least 16 bytes.
+	Secret string
+	Join   string
+	Voters int // The number of voters that the cluster maintains. 0: 3.
 
 	Agent         *AgentOptions // Nil: the node runs no tasks.
 	IsNoMember    bool          // Run only an agent, without a registry.
@@ -44,9 +51,12 @@ type NodeOptions struct {
 	Token string
 	// Serves the web UI, on members only. Nil: no HTTP.
 	Web *WebOptions
-	// Creates or joins a cluster that has its own CA, instead of Founders or Join. The first OpenNode
-	// with a token waits for the masters.
+	// Creates or joins a cluster that has its own CA, instead of Founders or Join, or gives further
+	// settings for Peers.
 	Enrollment *Enrollment
+	// The same for all copies, written like Discovery. The lowest addresses found the cluster
+	// together, as many as there are Voters; a shorter list is founded by all that it names.
+	Peers string
 }
 
 // AgentOptions are the settings for running tasks on this machine.
@@ -100,33 +110,76 @@ func (s NodeStatus) String() string {
 // Node is this process' place in a cluster of the program's copies.
 type Node struct {
 	part
-	registry  *Registry
-	client    *connection   // Opened by the first call of Client.
-	failed    chan struct{} // Closed when the node has failed for good.
-	err       error         // Set before `failed` is closed.
-	stopAsked chan bool
+	registry    *Registry
+	client      *connection   // Opened by the first call of Client.
+	failed      chan struct{} // Closed when the node has failed for good.
+	err         error         // Set before `failed` is closed.
+	stopAsked   chan bool
+	ownsRuntime bool
 }
 
-// OpenNode opens a node without waiting for the cluster. Calls to its registry wait until the
-// cluster has formed and has a leader.
+// OpenNode opens a node with a Secret and Peers, or with an Enrollment, on a runtime of its own,
+// which closes with the node.
+//
+// The first open of a directory blocks until the cluster exists and has admitted the node. The
+// context ends only that wait; without a deadline it lasts 10 minutes at most. After a deadline the
+// error says what is missing, and the open may be repeated.
+//
+// For a Logger or other uses of the runtime, open one that is Managed and call its OpenNodeContext.
+func OpenNode(ctx context.Context, options NodeOptions) (*Node, error) {
+	runtime, err := NewRuntime(RuntimeOptions{Managed: true})
+	if err != nil {
+		return nil, err
+	}
+	node, err := runtime.OpenNodeContext(ctx, options)
+	if err != nil {
+		runtime.Close()
+		return nil, err
+	}
+	node.ownsRuntime = true
+	return node, nil
+}
+
+// OpenNode is OpenNodeContext with a context that never ends.
 func (r *Runtime) OpenNode(options NodeOptions) (*Node, error) {
+	return r.OpenNodeContext(context.Background(), options)
+}
+
+// OpenNodeContext opens a node. With Peers or an Enrollment the runtime must be Managed, and the
+// call waits like the function OpenNode. Otherwise it returns at once, and calls to the node's
+// registry wait until the cluster has formed and has a leader.
+func (r *Runtime) OpenNodeContext(ctx context.Context, options NodeOptions) (*Node, error) {
+	if ctx.Err() != nil {
+		return nil, contextEnded(ctx, false)
+	}
 	node := &Node{failed: make(chan struct{}), stopAsked: make(chan bool, 1)}
 	node.init(r)
-	if err := r.add(node, func() error { return node.open(options) }); err != nil {
-		return nil, err
+	if err := r.add(node, func() error { return node.open(ctx, options) }); err != nil {
+		if errors.Is(err, ErrCancelled) {
+			if r.closing.Err() != nil {
+				return nil, errClosed
+			}
+			return nil, causedBy(ctx.Err(), err)
+		}
+		return nil, orDeadline(ctx, err)
 	}
 	return node, nil
 }
 
-func (n *Node) open(options NodeOptions) error {
+func (n *Node) open(ctx context.Context, options NodeOptions) error {
 	if err := checkTexts(options); err != nil {
 		return err
 	}
 	var memory arena
 	defer memory.free()
+	given := options.in(&memory, n.runtime.isManaged)
+	if given.enrollment != nil {
+		done := n.runtime.limitEnrollment(ctx, given.enrollment)
+		defer done()
+	}
 	err := n.start(func() (unsafe.Pointer, error) {
 		var out *C.cluster_node
-		err := refusal(C.shim_node_open(n.runtime.runtime, options.in(&memory), &out))
+		err := refusal(C.shim_node_open(n.runtime.runtime, given, &out))
 		return unsafe.Pointer(out), err
 	})
 	if err != nil {
@@ -144,7 +197,7 @@ func (n *Node) open(options NodeOptions) error {
 	return err
 }
 
-func (o *NodeOptions) in(memory *arena) *C.cluster_node_options {
+func (o *NodeOptions) in(memory *arena, isManaged bool) *C.cluster_node_options {
 	given := (*C.cluster_node_options)(memory.take(C.sizeof_cluster_node_options))
 	given.size = C.sizeof_cluster_node_options
 	given.directory = memory.chars(o.Directory)
@@ -152,7 +205,6 @@ func (o *NodeOptions) in(memory *arena) *C.cluster_node_options {
 	given.founders = C.uint32_t(o.Founders)
 	given.voters = C.uint32_t(o.Voters)
 	given.discovery = memory.chars(o.Discovery)
-	given.secret = memory.chars(o.Secret)
 	given.join = memory.chars(o.Join)
 	given.is_no_member = flag(o.IsNoMember)
 	given.leads_no_tasks = flag(o.LeadsNoTasks)
@@ -162,6 +214,14 @@ func (o *NodeOptions) in(memory *arena) *C.cluster_node_options {
 	given.token = memory.chars(o.Token)
 	if o.Enrollment != nil {
 		given.enrollment = o.Enrollment.in(memory)
+	}
+	if o.Peers != "" || isManaged && o.Secret != "" && o.Founders == 0 {
+		if o.Enrollment == nil {
+			given.enrollment = new(Enrollment).in(memory)
+		}
+		given.enrollment.secret, given.enrollment.peers = memory.chars(o.Secret), memory.chars(o.Peers)
+	} else {
+		given.secret = memory.chars(o.Secret)
 	}
 	if o.Web != nil {
 		given.web = o.Web.in(memory)
@@ -206,7 +266,8 @@ func (n *Node) hear(e *event) {
 }
 
 // Registry returns the cluster's keys, with locks, elections and shared work. The node closes it.
-// It is nil if the node is not a member.
+// At a copy that only works it is a client without a log, for that copy's namespace: see IsMember.
+// It is nil if the node is only an agent.
 func (n *Node) Registry() *Registry { return n.registry }
 
 func nodeStatusOf(e *event) NodeStatus {
@@ -299,6 +360,9 @@ func (n *Node) Metrics() string {
 // avoids this delay.
 func (n *Node) Close() error {
 	n.close(n, func(handle unsafe.Pointer) { C.cluster_node_close((*C.cluster_node)(handle)) })
+	if n.ownsRuntime {
+		return n.runtime.Close()
+	}
 	return nil
 }
 

@@ -169,8 +169,8 @@ func (p *part) text(copyTo func(to *C.char, capacity C.size_t) C.size_t) string 
 	if p.handle == nil {
 		return ""
 	}
-	size := copyTo(nil, 0) + 4096 // The text may grow between the two calls.
-	text := (*C.char)(C.malloc(size))
+	size := copyTo(nil, 0) + 4096        // The text may grow between the two calls.
+	text := (*C.char)(C.calloc(1, size)) // It stays empty if the library refuses the handle.
 	defer C.free(unsafe.Pointer(text))
 	copyTo(text, size)
 	return C.GoString(text)

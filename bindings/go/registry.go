@@ -191,6 +191,13 @@ func (r *Registry) Close() error {
 	return nil
 }
 
+// IsMember reports whether this process stores the registry's log. It is false after ConnectRegistry
+// and at a copy that only works, where calls about the log return ErrUnsupported, and after Close.
+func (r *Registry) IsMember() bool {
+	_, err := r.Status()
+	return err == nil
+}
+
 func (r *Registry) works() []*Work {
 	r.mutex.RLock()
 	defer r.mutex.RUnlock()

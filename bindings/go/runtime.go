@@ -6,6 +6,7 @@ package cluster
 import "C"
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"sync"
@@ -16,16 +17,16 @@ import (
 
 const eventsAtOnce = 256
 
-// RuntimeOptions say how connections are secured: with PEM files, which are read again when they
-// change, or with Insecure for plain text. A task with an identity needs no options, and its
-// clients no Masters.
+// RuntimeOptions say how connections are secured: with a Secret, with PEM files, which are read
+// again when they change, or with Insecure for plain text. A task with an identity needs no options,
+// and its clients no Masters.
 type RuntimeOptions struct {
 	Certificate string
 	Key         string
 	Authorities string
 	Insecure    bool
 	// For a cluster with its own CA, instead of the fields above:
-	Managed     bool   // Takes the certificates of the one node that is opened with an Enrollment.
+	Managed     bool   // Takes the certificates of the one node that is opened with Peers or an Enrollment.
 	Credentials string // Takes those in this directory, which Login has filled.
 
 	Logger     Logger   // Receives the library's log lines. Nil: there are none.
@@ -34,6 +35,11 @@ type RuntimeOptions struct {
 
 	// With Dialer, the runtime opens no port: it gets its connections from there and from Accept.
 	Dialer *Dialer
+
+	// Gives logs and registries mutual TLS without files. Whoever has the secret is trusted as any
+	// member or client. It needs at least 32 characters that look random: see SecretFromEnvironment
+	// and MakeSecret. A node takes its secret in NodeOptions instead.
+	Secret string
 }
 
 // Runtime provides the threads, network and certificates for everything that is opened on it.
@@ -44,6 +50,10 @@ type Runtime struct {
 	events  *C.cluster_event
 	calls   callTable
 	drained chan struct{} // Closed when the delivering goroutine has ended.
+
+	isManaged    bool
+	closing      context.Context // Ends when Close begins.
+	beginClosing context.CancelFunc
 
 	mutex    sync.Mutex
 	parts    []closer // Open objects in the order of opening.
@@ -63,7 +73,8 @@ func NewRuntime(options RuntimeOptions) (*Runtime, error) {
 		return nil, &Error{Code: ErrUnsupported, Message: fmt.Sprintf("libcluster.so.1 has ABI %d "+
 			"and this package needs %d: install a newer libcluster", found, abiVersion)}
 	}
-	r := &Runtime{drained: make(chan struct{}), closed: make(chan struct{})}
+	r := &Runtime{drained: make(chan struct{}), closed: make(chan struct{}), isManaged: options.Managed}
+	r.closing, r.beginClosing = context.WithCancel(context.Background())
 	r.calls.init()
 	if err := refusal(C.shim_queue_open(&r.queue)); err != nil {
 		return nil, err
@@ -74,7 +85,7 @@ func NewRuntime(options RuntimeOptions) (*Runtime, error) {
 		certificate: memory.chars(options.Certificate), key: memory.chars(options.Key),
 		authorities: memory.chars(options.Authorities), insecure: flag(options.Insecure),
 		credentials: memory.chars(options.Credentials), managed: flag(options.Managed),
-		workers_max: C.uint32_t(options.WorkersMax)}
+		workers_max: C.uint32_t(options.WorkersMax), secret: memory.chars(options.Secret)}
 	if options.Logger != nil {
 		given.log_level = options.LogLevel.native()
 		given.log_tag = C.uint64_t(r.calls.addStream(func(e *event) { tryToWriteLine(options.Logger, e) }))
@@ -175,6 +186,7 @@ func (r *Runtime) Close() error {
 		<-r.closed
 		return nil
 	}
+	r.beginClosing()
 	r.opening.Wait()
 	r.mutex.Lock()
 	parts := append([]closer(nil), r.parts...)

@@ -359,6 +359,10 @@ static inline told shim_work_open(cluster_registry* registry, const cluster_work
                                   cluster_work** out) {
   return tell(cluster_work_open(registry, options, out));
 }
+static inline told shim_node_open_work(cluster_node* node, const cluster_work_options* options,
+                                       cluster_work** out) {
+  return tell(cluster_node_open_work(node, options, out));
+}
 static inline told shim_work_provide(cluster_work* work, const char* kind,
                                      const cluster_work_spec* spec, uint64_t tag) {
   return tell(cluster_work_provide(work, kind, spec, tag));

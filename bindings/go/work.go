@@ -6,6 +6,7 @@ package cluster
 import "C"
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -15,10 +16,15 @@ import (
 // WorkOptions describe this copy to the others that share the work.
 type WorkOptions struct {
 	Address    string // Where others reach this copy's service. Any text.
-	Member     string // This copy's name. Empty: a random one.
+	Member     string // This copy's name. Empty: the node's address, or a random one without a node.
 	Attributes map[string]string
 	Capacity   string        // "cpus:4": the total that its pieces may use.
-	TTL        time.Duration // The time until others replace a copy that has died. 0: 800 ms.
+	TTL        time.Duration // The time until others replace a copy that has died. 0: 3 seconds.
+	// A piece goes only to a copy whose version is at least that of its earlier owners. Raise it when
+	// older builds cannot take over what this one has stored.
+	Version uint32
+	// The namespace of the work's keys. Empty: that of the node's enrollment, or of the Keys.
+	Space string
 }
 
 // WorkSpec is the number of pieces of a kind and where they may run. If copies disagree, the latest
@@ -71,6 +77,7 @@ type WorkCopy struct {
 	IsSelf        bool
 	IsLeaving     bool
 	IsCoordinator bool // This copy assigns the pieces.
+	Version       uint32
 }
 
 // WorkStatus counts the pieces of a kind by their states.
@@ -89,39 +96,60 @@ type Work struct {
 	part
 	registry *Registry
 	pieces   pieces
+	incoming incomingCalls
 }
 
-// OpenWork makes this copy take part.
+// OpenWork makes this copy take part, with calls between the copies. The node closes the Work.
+func (n *Node) OpenWork(options WorkOptions) (*Work, error) {
+	if n.registry == nil {
+		return nil, &Error{Code: ErrInvalidArgument, Message: "this node is only an agent, without a " +
+			"registry to share work by; its join token needs the right `work:SPACE`"}
+	}
+	return n.registry.openWork(options, func(given *C.cluster_work_options, out **C.cluster_work) C.told {
+		return n.with(func() C.told { return C.shim_node_open_work(n.raw(), given, out) })
+	})
+}
+
+// OpenWork makes this copy take part, without calls between the copies: see Node.OpenWork.
 func (k Keys) OpenWork(options WorkOptions) (*Work, error) {
+	options.Space = cmp.Or(options.Space, k.space)
+	return k.registry.openWork(options, func(given *C.cluster_work_options, out **C.cluster_work) C.told {
+		return k.registry.with(func() C.told { return C.shim_work_open(k.registry.raw(), given, out) })
+	})
+}
+
+func (r *Registry) openWork(options WorkOptions,
+	open func(*C.cluster_work_options, **C.cluster_work) C.told) (*Work, error) {
 	if err := checkTexts(options); err != nil {
 		return nil, err
 	}
-	work := &Work{registry: k.registry, pieces: pieces{all: map[C.uint64_t]*Piece{}}}
-	work.init(k.registry.runtime)
+	work := &Work{registry: r, pieces: pieces{all: map[C.uint64_t]*Piece{}},
+		incoming: incomingCalls{all: map[C.uint64_t]*IncomingCall{}}}
+	work.init(r.runtime)
 	work.addInner(&work.pieces)
 	var memory arena
 	defer memory.free()
 	given := (*C.cluster_work_options)(memory.take(C.sizeof_cluster_work_options))
 	given.size = C.sizeof_cluster_work_options
-	given.space = memory.text(k.space)
+	given.space = memory.text(options.Space)
 	given.member = memory.chars(options.Member)
 	given.address = memory.chars(options.Address)
 	given.attributes, given.attribute_count = memory.pairs(options.Attributes)
 	given.capacity = memory.chars(options.Capacity)
 	given.ttl_ms = milliseconds(options.TTL)
+	given.version = C.uint32_t(options.Version)
 	err := work.start(func() (unsafe.Pointer, error) {
+		// From here on, closing the registry waits for the handle and closes it first.
+		if !r.addInner(work) {
+			return nil, errClosed
+		}
 		var out *C.cluster_work
-		err := refusal(k.registry.with(func() C.told {
-			return C.shim_work_open(k.registry.raw(), given, &out)
-		}))
+		err := refusal(open(given, &out))
 		return unsafe.Pointer(out), err
 	})
 	if err != nil {
+		r.removeInner(work)
 		return nil, err
-	}
-	if !k.registry.addInner(work) {
-		work.Close()
-		return nil, errClosed
 	}
 	return work, nil
 }
@@ -184,10 +212,11 @@ func (w *Work) Kind(name string) *WorkKind {
 func (w *Work) Copies(ctx context.Context) ([]WorkCopy, error) {
 	copies := func(e *event) []WorkCopy {
 		all := make([]WorkCopy, int(e.item_count))
+		versions := unsafe.Slice((*C.uint32_t)(e.handle), len(all))
 		for i := range all {
 			row := (*C.cluster_work_copy)(item(e, i))
 			all[i] = WorkCopy{C.GoString(row.member), C.GoString(row.address), row.is_self != 0,
-				row.is_leaving != 0, row.is_coordinator != 0}
+				row.is_leaving != 0, row.is_coordinator != 0, uint32(versions[i])}
 		}
 		return all
 	}
@@ -207,10 +236,15 @@ func (w *Work) Leave(ctx context.Context) error {
 	return w.Close()
 }
 
-// Close ends the contexts of the pieces and waits until their functions have returned. Other copies
-// take the pieces over after the TTL; Leave hands them over at once.
+// Close ends the contexts of the pieces and of the handlers, and waits until their functions have
+// returned. Open calls end with ErrClosed. Other copies take the pieces over after the TTL; Leave
+// hands them over at once.
 func (w *Work) Close() error {
-	w.close(w, func(handle unsafe.Pointer) { C.cluster_work_close((*C.cluster_work)(handle)) })
+	w.incoming.cancel()
+	w.close(w, func(handle unsafe.Pointer) {
+		C.cluster_work_close((*C.cluster_work)(handle))
+		w.incoming.running.Wait() // Only now have the calls ended that handlers have made.
+	})
 	w.registry.removeInner(w)
 	return nil
 }

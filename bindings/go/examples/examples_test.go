@@ -4,10 +4,13 @@ package examples
 import (
 	"bufio"
 	"bytes"
+	"crypto/rand"
+	"encoding/base64"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
@@ -26,6 +29,7 @@ type copies struct {
 	folder  string
 	leading []string // Arguments that come before the addresses.
 	members []string
+	secret  string
 	running map[int]*exec.Cmd
 	lines   map[int]chan string
 }
@@ -38,6 +42,9 @@ func build(t *testing.T, name string, leading ...string) *copies {
 		t.Fatalf("%v: %s", err, said)
 	}
 	c.members = freeAddresses(t)
+	random := make([]byte, 32)
+	rand.Read(random)
+	c.secret = base64.StdEncoding.EncodeToString(random)
 	t.Cleanup(func() {
 		for number := range c.running {
 			c.kill(number)
@@ -67,6 +74,7 @@ func (c *copies) start(number int, more ...string) {
 	arguments = append(arguments, c.members[number-1], strings.Join(c.members, ","))
 	command := exec.Command(c.program, arguments...)
 	command.Dir = c.folder
+	command.Env = append(os.Environ(), "CLUSTER_SECRET="+c.secret)
 	reader, writer := io.Pipe()
 	command.Stdout, command.Stderr = writer, writer
 	if err := command.Start(); err != nil {

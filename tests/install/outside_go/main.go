@@ -12,16 +12,16 @@ import (
 )
 
 func main() {
-	runtime, err := cluster.NewRuntime(cluster.RuntimeOptions{Insecure: true})
+	secret, err := cluster.MakeSecret()
 	if err != nil {
 		log.Fatal(err)
 	}
-	defer runtime.Close()
-	node, err := runtime.OpenNode(cluster.NodeOptions{Directory: os.Args[1], Listen: os.Args[2], Founders: 1,
-		Discovery: os.Args[2], Secret: "of one's own, and secret"})
+	node, err := cluster.OpenNode(context.Background(), cluster.NodeOptions{Directory: os.Args[1],
+		Listen: os.Args[2], Peers: os.Args[2], Secret: secret})
 	if err != nil {
 		log.Fatal(err)
 	}
+	defer node.Close()
 	if _, err := node.Registry().Put(context.Background(), "greeting", []byte("hello from Go")); err != nil {
 		log.Fatal(err)
 	}

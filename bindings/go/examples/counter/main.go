@@ -1,5 +1,5 @@
 // Command counter is a counter that survives crashes. Run it as "counter h1:7001
-// h1:7001,h2:7001,h3:7001", and accordingly on h2 and h3.
+// h1:7001,h2:7001,h3:7001", and accordingly on h2 and h3, with the same CLUSTER_SECRET.
 package main
 
 import (
@@ -12,13 +12,13 @@ import (
 )
 
 func main() {
-	runtime, _ := cluster.NewRuntime(cluster.RuntimeOptions{Insecure: true})
-	node, err := runtime.OpenNode(cluster.NodeOptions{Directory: "counter." + os.Args[1],
-		Listen: os.Args[1], Founders: 3, Discovery: os.Args[2], Secret: "of one's own, and secret"})
+	ctx := context.Background()
+	node, err := cluster.OpenNode(ctx, cluster.NodeOptions{Directory: "counter." + os.Args[1],
+		Listen: os.Args[1], Peers: os.Args[2], Secret: cluster.SecretFromEnvironment()})
 	if err != nil {
 		log.Fatal(err)
 	}
-	for ctx := context.Background(); ; time.Sleep(200 * time.Millisecond) {
+	for ; ; time.Sleep(200 * time.Millisecond) {
 		now, _ := node.Registry().Get(ctx, "count")
 		count, _ := strconv.Atoi(string(now.Value))
 		added, err := node.Registry().Transact(ctx, cluster.Transaction{

@@ -1,5 +1,6 @@
 // Command cronleader runs a job exactly once per tick, on whichever copy leads:
 //
+//	export CLUSTER_SECRET=...                                (the same on all machines)
 //	cronleader PERIOD h1:7001 h1:7001,h2:7001,h3:7001        (accordingly on h2 and h3)
 //
 // Copies may be killed at any moment. A leader that was paused may also wake up while another one
@@ -66,12 +67,8 @@ func main() {
 		log.Fatal(err)
 	}
 	me := os.Args[2]
-	runtime, err := cluster.NewRuntime(cluster.RuntimeOptions{Insecure: true})
-	if err != nil {
-		log.Fatal(err)
-	}
-	node, err := runtime.OpenNode(cluster.NodeOptions{Directory: "cronleader." + me, Listen: me,
-		Founders: 3, Discovery: os.Args[3], Secret: "of one's own, and secret"})
+	node, err := cluster.OpenNode(context.Background(), cluster.NodeOptions{Directory: "cronleader." + me,
+		Listen: me, Peers: os.Args[3], Secret: cluster.SecretFromEnvironment()})
 	if err != nil {
 		log.Fatal(err)
 	}

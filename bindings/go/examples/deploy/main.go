@@ -1,6 +1,6 @@
 // Three copies of command deploy form a cluster, deploy two versions of a service, scale it, and run
 // a scheduled batch. Idempotency keys apply each step once, so any copy may be killed. Enter ends it.
-// Run it as "deploy 127.0.0.1:7001 127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003".
+// Run it as "deploy 127.0.0.1:7001 127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003", with CLUSTER_SECRET set.
 package main
 
 import (
@@ -18,11 +18,11 @@ shell = "echo serving version $VERSION; exec sleep 600"
 deployment = { healthy_for = "1s" }`
 
 func main() {
-	runtime := must(cluster.NewRuntime(cluster.RuntimeOptions{Insecure: true}))
-	defer runtime.Close()
-	node := must(runtime.OpenNode(cluster.NodeOptions{Directory: "deploy." + os.Args[1], Listen: os.Args[1],
-		Founders: 3, Discovery: os.Args[2], Secret: "of one's own, and secret", Agent: &cluster.AgentOptions{}}))
-	client, ctx := node.Client(), context.Background()
+	ctx := context.Background()
+	node := must(cluster.OpenNode(ctx, cluster.NodeOptions{Directory: "deploy." + os.Args[1], Listen: os.Args[1],
+		Peers: os.Args[2], Secret: cluster.SecretFromEnvironment(), Agent: &cluster.AgentOptions{}}))
+	defer node.Close()
+	client := node.Client()
 	defer node.StopAgent(ctx, true) // Without this, the tasks would continue.
 
 	web := must(cluster.ParseJobSpec(webFile))

@@ -1,23 +1,22 @@
 // Command ratelimit enforces one limit for each client over all copies of a service. Any copy may
 // be asked; the copy that owns the client's shard counts.
 //
+//	export CLUSTER_SECRET=...                                       (the same on all machines)
 //	ratelimit 100 1m h1:8001 h1:7001 h1:7001,h2:7001,h3:7001        (accordingly on h2 and h3)
 //	curl -i h2:8001/some-client        (200, or 429 after 100 requests in this minute)
 //
-// A shard that moves starts to count from zero. After a kill it moves within a second; after a
-// SIGTERM, before the copy ends.
+// Further copies take the same list of three. A shard that moves starts to count from zero. After a
+// kill it moves within a few seconds, for which requests wait; after a SIGTERM, before the copy ends.
 package main
 
 import (
 	"context"
+	"errors"
 	"log"
 	"net/http"
-	"net/http/httputil"
-	"net/url"
 	"os"
 	"os/signal"
 	"strconv"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -58,41 +57,44 @@ func (l *limiter) hold(ctx context.Context, piece *cluster.Piece) error {
 	}
 }
 
-func (l *limiter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	client := r.URL.Path
-	owner := l.clients.Owner(client)
-	if owner.Address != "" && !owner.IsSelf && strings.Count(r.Header.Get("X-Forwarded-For"), ",") < 3 {
-		to := &url.URL{Scheme: "http", Host: owner.Address}
-		httputil.NewSingleHostReverseProxy(to).ServeHTTP(w, r)
-		return
-	}
-	shard := &l.shards[owner.Piece]
+// take runs at the owner of the client's shard. It counts a request, and says whether it is allowed.
+func (l *limiter) take(_ context.Context, call *cluster.IncomingCall) ([]byte, error) {
+	shard := &l.shards[call.Piece]
 	shard.mutex.Lock()
 	defer shard.mutex.Unlock()
 	if shard.counts == nil {
-		http.Error(w, "the shard is on its way", http.StatusServiceUnavailable)
-	} else if shard.counts[client]++; shard.counts[client] > l.max {
+		return nil, errors.New("the shard has just stopped")
+	}
+	shard.counts[call.Key]++
+	return strconv.AppendBool(nil, shard.counts[call.Key] <= l.max), nil
+}
+
+func (l *limiter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	isAllowed, err := l.clients.Call(r.Context(), r.URL.Path, "take", nil)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+	} else if string(isAllowed) != "true" {
 		w.WriteHeader(http.StatusTooManyRequests)
 	}
 }
 
 func main() {
-	max, _ := strconv.Atoi(os.Args[1])
+	max, err := strconv.Atoi(os.Args[1])
+	check(err)
 	period, err := time.ParseDuration(os.Args[2])
 	check(err)
-	address, member, members := os.Args[3], os.Args[4], os.Args[5]
+	address, own, peers := os.Args[3], os.Args[4], os.Args[5]
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 
-	runtime, err := cluster.NewRuntime(cluster.RuntimeOptions{Insecure: true})
+	node, err := cluster.OpenNode(ctx, cluster.NodeOptions{Directory: "ratelimit." + own, Listen: own,
+		Peers: peers, Secret: cluster.SecretFromEnvironment()})
 	check(err)
-	defer runtime.Close()
-	node, err := runtime.OpenNode(cluster.NodeOptions{Directory: "ratelimit." + member, Listen: member,
-		Founders: 3, Discovery: members, Secret: "of one's own, and secret"})
-	check(err)
-	work, err := node.Registry().OpenWork(cluster.WorkOptions{Address: address})
+	defer node.Close()
+	work, err := node.OpenWork(cluster.WorkOptions{})
 	check(err)
 	limiter := &limiter{max: max, period: period}
+	check(work.Serve("take", limiter.take))
 	shards := cluster.WorkSpec{Count: len(limiter.shards)}
 	limiter.clients, err = work.Provide("client", shards, limiter.hold)
 	check(err)
