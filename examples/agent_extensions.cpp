@@ -4,6 +4,7 @@
 // With IMAGES, a directory with an unpacked root file system for each image, it also runs a task in
 // the image "tiny". examples/agent_launcher.cpp runs tasks in another way.
 #include <cluster/agent.hpp>
+#include <cluster/secret.hpp>
 #include <fstream>
 #include <future>
 #include <iostream>
@@ -75,7 +76,8 @@ bool run(cluster::Agent& agent, const cluster::TaskSpec& task) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  cluster::Runtime runtime = cluster::Runtime::threads({.security = cluster::Insecure{}});
+  auto tls = cluster::tls_from_secret(cluster::make_secret().value()).value();
+  cluster::Runtime runtime = cluster::Runtime::threads({.security = tls});
   cluster::AgentOptions options{.directory = argv[1]};
   if (argc > 2) options.images = std::make_shared<DirectoryImages>(argv[2]);
   options.download_schemes["store"] = download_from_store;

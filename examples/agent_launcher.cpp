@@ -2,6 +2,7 @@
 // docs/concepts/agent.md explains what a launcher has to do.
 // Run:  agent_launcher DIRECTORY
 #include <cluster/agent.hpp>
+#include <cluster/secret.hpp>
 #include <fstream>
 #include <future>
 #include <iostream>
@@ -47,7 +48,8 @@ class FunctionLauncher final : public cluster::TaskLauncher {
 }  // namespace
 
 int main(int, char** argv) {
-  cluster::Runtime runtime = cluster::Runtime::threads({.security = cluster::Insecure{}});
+  auto tls = cluster::tls_from_secret(cluster::make_secret().value()).value();
+  cluster::Runtime runtime = cluster::Runtime::threads({.security = tls});
   cluster::AgentOptions options{.directory = argv[1]};
   options.launcher = std::make_shared<FunctionLauncher>();
   auto agent = cluster::Agent::start(runtime, std::move(options));

@@ -2,6 +2,7 @@
 // coroutine. Also shows how to limit and cancel a call. Run:  calls DIRECTORY PORT
 #include <cluster/log.hpp>
 #include <cluster/op.hpp>
+#include <cluster/secret.hpp>
 #include <future>
 #include <iostream>
 #include <stop_token>
@@ -38,7 +39,8 @@ int main(int argc, char** argv) {
                               .cluster = cluster::ClusterUid(44),
                               .self = cluster::NodeId(1),
                               .members = {{cluster::NodeId(1), {"127.0.0.1", port}}}};
-  cluster::Runtime runtime = cluster::Runtime::threads({.security = cluster::Insecure{}});
+  auto tls = cluster::tls_from_secret(cluster::make_secret().value()).value();
+  cluster::Runtime runtime = cluster::Runtime::threads({.security = tls});
   auto log = Log::open(runtime, options);
   if (!log) return std::cerr << log.error().message() << "\n", 1;
   auto say = [](const char* how, const Result<Position>& at) {

@@ -1,7 +1,9 @@
 // A configuration that all copies of a program share and reload after each change. Each copy prints
 // its settings. Typing "KEY VALUE" into any copy changes the setting for all.
+// All copies need the same CLUSTER_SECRET (cluster/secret.hpp).
 // Run:  config_map 1 7001 7002 7003,  config_map 2 7001 7002 7003, ...
 #include <cluster/recipes.hpp>
+#include <cluster/secret.hpp>
 #include <iostream>
 #include <sstream>
 
@@ -14,7 +16,9 @@ int main(int argc, char** argv) {
     cluster::Endpoint endpoint{"127.0.0.1", static_cast<std::uint16_t>(std::stoul(argv[i]))};
     options.log.members.push_back({cluster::NodeId(options.log.members.size() + 1), endpoint});
   }
-  cluster::Runtime runtime = cluster::Runtime::threads({.security = cluster::Insecure{}});
+  auto tls = cluster::tls_from_secret(cluster::secret_from_environment());
+  if (!tls) return std::cerr << tls.error().message() << "\n", 1;
+  cluster::Runtime runtime = cluster::Runtime::threads({.security = *tls});
   auto registry = cluster::Registry::open(runtime, options);
   if (!registry) return std::cerr << registry.error().message() << "\n", 1;
 

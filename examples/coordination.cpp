@@ -1,7 +1,9 @@
 // Copies of this program wait for each other at a barrier, write one after another under an
 // exclusive lock, read together under a shared lock, and use a counter.
+// All copies need the same CLUSTER_SECRET (cluster/secret.hpp).
 // Run:  coordination 1 7001 7002 7003,  coordination 2 7001 7002 7003, ...
 #include <cluster/recipes.hpp>
+#include <cluster/secret.hpp>
 #include <iostream>
 
 int main(int argc, char** argv) {
@@ -14,7 +16,9 @@ int main(int argc, char** argv) {
     options.log.members.push_back({cluster::NodeId(options.log.members.size() + 1), endpoint});
   }
   options.log.request_timeout = std::chrono::seconds(60);
-  cluster::Runtime runtime = cluster::Runtime::threads({.security = cluster::Insecure{}});
+  auto tls = cluster::tls_from_secret(cluster::secret_from_environment());
+  if (!tls) return std::cerr << tls.error().message() << "\n", 1;
+  cluster::Runtime runtime = cluster::Runtime::threads({.security = *tls});
   auto registry = cluster::Registry::open(runtime, options);
   if (!registry) return std::cerr << registry.error().message() << "\n", 1;
 

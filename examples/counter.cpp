@@ -1,6 +1,8 @@
 // A replicated counter: copies of this program agree on a number. Snapshots keep the log short.
+// All copies need the same CLUSTER_SECRET (cluster/secret.hpp).
 // Run three:  counter 1 7001 7002 7003,  counter 2 7001 ...; type a number to add it, "?" to read.
 #include <cluster/log.hpp>
+#include <cluster/secret.hpp>
 #include <iostream>
 
 struct Counter final : cluster::StateMachine {
@@ -29,7 +31,9 @@ int main(int argc, char** argv) {
     options.members.push_back({cluster::NodeId(static_cast<std::uint64_t>(i - 1)),
                                {"127.0.0.1", static_cast<std::uint16_t>(std::stoul(argv[i]))}});
   options.state_machine = &counter;
-  cluster::Runtime runtime = cluster::Runtime::threads({.security = cluster::Insecure{}});
+  auto tls = cluster::tls_from_secret(cluster::secret_from_environment());
+  if (!tls) return std::cerr << tls.error().message() << "\n", 1;
+  cluster::Runtime runtime = cluster::Runtime::threads({.security = *tls});
   auto log = cluster::Log::open(runtime, options).value();  // Throws on failure.
   for (std::string line; std::getline(std::cin, line);) {
     // Includes everything that was added on any copy.

@@ -1,6 +1,7 @@
 // Three copies of this program form a cluster, deploy two versions of a service, scale it, and run
 // a scheduled batch. All copies take the same steps, and idempotency keys apply each step once, so
-// any one of them may be killed. Start each with its own address first; Enter ends it:
+// any one of them may be killed. Start each with the same CLUSTER_SECRET and its own address first;
+// Enter ends it:
 //   deploy 127.0.0.1:7001 127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003
 #include <cluster/client.hpp>
 #include <cluster/node.hpp>
@@ -16,13 +17,12 @@ const char* const web_file = R"(
 
 int main(int argc, char** argv) try {
   if (argc != 3) return std::cerr << "deploy OWN_ADDRESS ALL_ADDRESSES\n", 2;
-  const auto copies = cluster::Discovery::parse(argv[2]).value();
   const cluster::NodeOptions options{
       .directory = std::string("deploy.") + argv[1],
       .listen = cluster::parse_endpoint(argv[1]).value(),
-      .formation = cluster::Formation::expect(3, copies, "of one's own, and secret"),
-      .agent = cluster::AgentOptions{}};
-  auto runtime = cluster::Runtime::threads({.security = cluster::Insecure{}});
+      .agent = cluster::AgentOptions{},
+      .enrollment = {.secret = cluster::secret_from_environment(), .peers = argv[2]}};
+  auto runtime = cluster::Runtime::threads();
   auto node = cluster::Node::open(runtime, options).value();
   const auto client = node.client();
   const auto services = client.service_api();

@@ -1,7 +1,9 @@
 // Copies of this program register as "web" and know each other. A copy that dies disappears from
 // the list when its lease ends; a copy that exits normally disappears at once.
+// All copies need the same CLUSTER_SECRET (cluster/secret.hpp).
 // Run:  discovery 1 7001 7002 7003,  discovery 2 7001 7002 7003, ...
 #include <cluster/recipes.hpp>
+#include <cluster/secret.hpp>
 #include <iostream>
 
 int main(int argc, char** argv) {
@@ -13,7 +15,9 @@ int main(int argc, char** argv) {
     cluster::Endpoint endpoint{"127.0.0.1", static_cast<std::uint16_t>(std::stoul(argv[i]))};
     options.log.members.push_back({cluster::NodeId(options.log.members.size() + 1), endpoint});
   }
-  cluster::Runtime runtime = cluster::Runtime::threads({.security = cluster::Insecure{}});
+  auto tls = cluster::tls_from_secret(cluster::secret_from_environment());
+  if (!tls) return std::cerr << tls.error().message() << "\n", 1;
+  cluster::Runtime runtime = cluster::Runtime::threads({.security = *tls});
   auto registry = cluster::Registry::open(runtime, options);
   if (!registry) return std::cerr << registry.error().message() << "\n", 1;
 

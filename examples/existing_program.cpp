@@ -8,8 +8,10 @@
 //
 // The class `Replicated` below is new: commands that change something go through the log, and every
 // copy gets them in `apply` in the same order.
+// All copies need the same CLUSTER_SECRET (cluster/secret.hpp).
 // Run three:  existing_program 1 7001 7002 7003, ...
 #include <cluster/log.hpp>
+#include <cluster/secret.hpp>
 #include <iostream>
 #include <map>
 #include <mutex>
@@ -114,7 +116,9 @@ int main(int argc, char** argv) {
     cluster::Endpoint endpoint{"127.0.0.1", static_cast<std::uint16_t>(std::stoul(argv[i]))};
     options.members.push_back({cluster::NodeId(options.members.size() + 1), endpoint});
   }
-  cluster::Runtime runtime = cluster::Runtime::threads({.security = cluster::Insecure{}});
+  auto tls = cluster::tls_from_secret(cluster::secret_from_environment());
+  if (!tls) return std::cerr << tls.error().message() << "\n", 1;
+  cluster::Runtime runtime = cluster::Runtime::threads({.security = *tls});
   Replicated replicated(runtime, options);
   for (std::string line; std::getline(std::cin, line);) std::cout << replicated(line) << std::endl;
 }

@@ -4,7 +4,8 @@
 // is loaded into redis (LD_PRELOAD) and replaces the sync: fdatasync returns once a majority of the
 // copies has the change. redis starts only on the copy that leads, with the changes of all earlier
 // leaders, and waits on the others. So no answered change is lost, whichever copy is killed. Run
-// three copies, each in its own folder, and restart them when they end:
+// three copies, each in its own folder and with the same CLUSTER_SECRET, and restart them when they
+// end:
 //
 //   SELF=1 MEMBERS="7001 7002 7003" LD_PRELOAD=libexisting_server.so
 //       redis-server --port 6379 --appendonly yes --appendfsync always
@@ -15,6 +16,7 @@
 #include <atomic>
 #include <cerrno>
 #include <cluster/log.hpp>
+#include <cluster/secret.hpp>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -94,7 +96,8 @@ void wait_until_leading() {
   for (std::uint16_t port = 0; members >> port;) {
     options.members.push_back({cluster::NodeId(options.members.size() + 1), {"127.0.0.1", port}});
   }
-  static cluster::Runtime runtime = cluster::Runtime::threads({.security = cluster::Insecure{}});
+  auto tls = cluster::tls_from_secret(cluster::secret_from_environment()).value();
+  static cluster::Runtime runtime = cluster::Runtime::threads({.security = tls});
   static cluster::Log log = cluster::Log::open(runtime, options).value();
   static std::atomic<std::uint64_t> term = 0;  // The term in which this copy leads.
   log.watch_leadership([](const cluster::Leadership& now) {

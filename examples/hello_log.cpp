@@ -1,6 +1,8 @@
 // Copies of this program agree on one history: a line typed into any of them appears in all, in the
-// same order, on disk. Run three:  hello_log 1 7001 7002 7003,  hello_log 2 7001 7002 7003, ...
+// same order, on disk. Run three with the same CLUSTER_SECRET (cluster/secret.hpp):
+//   hello_log 1 7001 7002 7003,  hello_log 2 7001 7002 7003, ...
 #include <cluster/log.hpp>
+#include <cluster/secret.hpp>
 #include <iostream>
 
 int main(int argc, char** argv) {
@@ -13,8 +15,9 @@ int main(int argc, char** argv) {
     options.members.push_back({cluster::NodeId(options.members.size() + 1), endpoint});
   }
 
-  // All on this machine, so plain text may do; elsewhere it is cluster::Tls with certificates.
-  cluster::Runtime runtime = cluster::Runtime::threads({.security = cluster::Insecure{}});
+  auto tls = cluster::tls_from_secret(cluster::secret_from_environment());
+  if (!tls) return std::cerr << tls.error().message() << "\n", 1;
+  cluster::Runtime runtime = cluster::Runtime::threads({.security = *tls});
   auto log = cluster::Log::open(runtime, options);
   if (!log) return std::cerr << log.error().message() << "\n", 1;
   log->follow(cluster::Position(1), [](const std::vector<cluster::Entry>& entries) {

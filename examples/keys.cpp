@@ -8,10 +8,10 @@ using namespace cluster;
 using namespace std::chrono_literals;
 
 int main(int, char** argv) {
-  Runtime runtime = Runtime::threads({.security = Insecure{}});
+  Runtime runtime = Runtime::threads();
   Node node = Node::open(runtime, {.directory = argv[1],
                                    .listen = {"127.0.0.1", std::uint16_t(std::stoul(argv[2]))},
-                                   .formation = Formation::single()})
+                                   .enrollment = {.create = true}})
                   .value();  // Throws on failure, like all calls below.
   Registry& registry = node.registry();
 

@@ -1,5 +1,6 @@
 // A replicated key-value server. Three copies form one store, and each of them accepts all
 // commands.
+// All copies need the same CLUSTER_SECRET (cluster/secret.hpp).
 // Run:  kv_server 1 8001 7001 7002 7003,  kv_server 2 8002 7001 7002 7003, ...
 //
 //   $ nc 127.0.0.1 8001        set NAME VALUE | get NAME | del NAME | quit, one a line
@@ -8,6 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include <cluster/log.hpp>
+#include <cluster/secret.hpp>
 
 #include <iostream>
 #include <map>
@@ -109,7 +111,9 @@ int main(int argc, char** argv) {
     cluster::Endpoint endpoint{"127.0.0.1", static_cast<std::uint16_t>(std::stoul(argv[i]))};
     options.members.push_back({cluster::NodeId(options.members.size() + 1), endpoint});
   }
-  cluster::Runtime runtime = cluster::Runtime::threads({.security = cluster::Insecure{}});
+  auto tls = cluster::tls_from_secret(cluster::secret_from_environment());
+  if (!tls) return std::cerr << tls.error().message() << "\n", 1;
+  cluster::Runtime runtime = cluster::Runtime::threads({.security = *tls});
   auto log = cluster::Log::open(runtime, options);
   if (!log) return std::cerr << log.error().message() << "\n", 1;
 

@@ -1,5 +1,6 @@
 // Several logs in one program. Each is the history of an account and has its own state machine. All
-// share the program's connections, disk thread and store, and idle logs cost nothing.
+// share the program's connections, disk thread and store, and idle logs cost nothing. It needs
+// CLUSTER_SECRET (cluster/secret.hpp).
 //
 //   ./many_logs DIRECTORY PORT ACCOUNTS       one process; three with three endpoints in `members`
 #include <cstdlib>
@@ -8,6 +9,7 @@
 #include <memory>
 
 #include "cluster/log_host.hpp"
+#include "cluster/secret.hpp"
 
 struct Account final : cluster::StateMachine {
   long balance = 0;
@@ -38,7 +40,8 @@ int main(int argc, char** argv) {
   if (argc != 4) return 2;
   const auto count = static_cast<std::uint64_t>(std::atoi(argv[3]));
   const cluster::Endpoint here{"127.0.0.1", static_cast<std::uint16_t>(std::atoi(argv[2]))};
-  auto runtime = cluster::Runtime::threads({.security = cluster::Insecure{}});
+  auto tls = must(cluster::tls_from_secret(cluster::secret_from_environment()));
+  auto runtime = cluster::Runtime::threads({.security = tls});
   cluster::LogHostOptions options{.directory = argv[1],
                                   .cluster = cluster::ClusterUid(1),
                                   .self = cluster::NodeId(1),

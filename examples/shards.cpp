@@ -1,6 +1,8 @@
 // Copies of this program share 12 shards. Type a key into any copy to see which copy has its shard.
 // If a copy is killed, the others take its shards over.
+// All copies need the same CLUSTER_SECRET (cluster/secret.hpp).
 // Run:  shards 1 7001 7002 7003,  shards 2 7001 7002 7003, ...
+#include <cluster/secret.hpp>
 #include <cluster/work.hpp>
 #include <iostream>
 #include <mutex>
@@ -14,7 +16,9 @@ int main(int argc, char** argv) {
     cluster::Endpoint endpoint{"127.0.0.1", static_cast<std::uint16_t>(std::stoul(argv[i]))};
     options.log.members.push_back({cluster::NodeId(options.log.members.size() + 1), endpoint});
   }
-  cluster::Runtime runtime = cluster::Runtime::threads({.security = cluster::Insecure{}});
+  auto tls = cluster::tls_from_secret(cluster::secret_from_environment());
+  if (!tls) return std::cerr << tls.error().message() << "\n", 1;
+  cluster::Runtime runtime = cluster::Runtime::threads({.security = *tls});
   auto registry = cluster::Registry::open(runtime, options);
   if (!registry) return std::cerr << registry.error().message() << "\n", 1;
 

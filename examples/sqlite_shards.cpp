@@ -1,5 +1,6 @@
 // A sharded, replicated SQLite in a program that has its own Asio loop. Each shard is a log of a
 // `LogHost` and a database file. docs/library/examples.md describes the commands on standard input.
+// All processes need the same CLUSTER_SECRET.
 //
 //   sqlite_shards SELF PORT...     host number SELF of those ports; 0: a client
 #include <fcntl.h>
@@ -11,6 +12,7 @@
 #include <cluster/adapters/asio.hpp>
 #include <cluster/log_client.hpp>
 #include <cluster/log_host.hpp>
+#include <cluster/secret.hpp>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
@@ -222,13 +224,14 @@ class Server {
   const CallOptions patient_{.timeout = std::chrono::seconds(100)};
   const std::vector<Endpoint> hosts_;
   std::string name_;
-  Runtime runtime_ = Runtime::threads({.security = Insecure{}});
+  const Tls tls_ = tls_from_secret(secret_from_environment()).value();
+  Runtime runtime_ = Runtime::threads({.security = tls_});
   std::optional<LogHost> host_;
   std::map<LogId, Shard> shards_;
   std::map<LogId, LogClient> clients_;
 };
 
-int main(int argc, char** argv) {
+int main(int argc, char** argv) try {
   if (argc < 3) return std::cerr << "usage: sqlite_shards SELF PORT...\n", 2;
   std::vector<Endpoint> hosts;
   for (int i = 2; i < argc; ++i) {
@@ -256,4 +259,6 @@ int main(int argc, char** argv) {
       async_wait(Op<Bytes>::ready(Bytes(std::string("error ") + error.what())), print);
     }
   }
+} catch (const std::exception& error) {
+  return std::cerr << error.what() << "\n", 1;
 }

@@ -2,10 +2,12 @@
 // program and start it again: the tasks continue, and their ends are reported.
 // Run:  tasks DIRECTORY
 #include <cluster/agent.hpp>
+#include <cluster/secret.hpp>
 #include <iostream>
 
 int main(int, char** argv) {
-  cluster::Runtime runtime = cluster::Runtime::threads({.security = cluster::Insecure{}});
+  auto tls = cluster::tls_from_secret(cluster::make_secret().value()).value();
+  cluster::Runtime runtime = cluster::Runtime::threads({.security = tls});
   auto agent = cluster::Agent::start(runtime, {.directory = argv[1]});
   if (!agent) return std::cerr << agent.error().message() << "\n", 1;
 

@@ -1,6 +1,8 @@
 // Hands out ticket numbers, each exactly once, from any copy of this program.
+// All copies need the same CLUSTER_SECRET (cluster/secret.hpp).
 // Run three:  tickets 1 7001 7002 7003,  tickets 2 7001 ...; type a name to get a ticket.
 #include <cluster/log.hpp>
+#include <cluster/secret.hpp>
 #include <iostream>
 #include <string>
 
@@ -15,7 +17,9 @@ int main(int argc, char** argv) {
     options.members.push_back({NodeId(static_cast<std::uint64_t>(i - 1)),
                                {"127.0.0.1", static_cast<std::uint16_t>(std::stoul(argv[i]))}});
   }
-  Runtime runtime = Runtime::threads({.security = Insecure{}});
+  auto tls = tls_from_secret(secret_from_environment());
+  if (!tls) return std::cerr << tls.error().message() << "\n", 1;
+  Runtime runtime = Runtime::threads({.security = *tls});
 
   struct Tickets : ReplicatedState {
     long last = 0;

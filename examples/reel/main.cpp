@@ -1,5 +1,5 @@
 // A transcoding farm in one program: its copies on several machines share a folder and compress
-// films together. Run it on at least three machines with the same REEL_SECRET:
+// films together. Run it on at least three machines with the same CLUSTER_SECRET:
 //
 //   reel DIRECTORY 10.0.0.1:7400 10.0.0.1:7400,10.0.0.2:7400,10.0.0.3:7400
 //
@@ -63,13 +63,11 @@ void show(const cluster::ConfigMap::Values& progress) {
 }
 
 void run(const std::string& directory, const std::string& member, const std::string& others) {
-  const char* secret = std::getenv("REEL_SECRET");
-  cluster::Runtime runtime = cluster::Runtime::threads({.security = cluster::Insecure{}});
+  cluster::Runtime runtime = cluster::Runtime::threads();
   cluster::NodeOptions options;
   options.directory = directory;
-  options.listen = cluster::Discovery::parse(member).value().find().value().at(0);
-  options.formation = cluster::Formation::expect(3, cluster::Discovery::parse(others).value(),
-                                                 secret ? secret : "");
+  options.listen = cluster::parse_endpoint(member).value();
+  options.enrollment = {.secret = cluster::secret_from_environment(), .peers = others};
   options.agent = cluster::AgentOptions();
   // Time to restart a copy before its tasks count as lost.
   options.agent_timeout = std::chrono::seconds(60);

@@ -1,10 +1,12 @@
 // A replicated key-value server on RocksDB, and its client. Both read commands from standard input
-// until it ends. docs/library/databases.md describes them.
+// until it ends. docs/library/databases.md describes them. All processes need the same
+// CLUSTER_SECRET.
 #include <charconv>
 #include <chrono>
 #include <cluster/log.hpp>
 #include <cluster/log_client.hpp>
 #include <cluster/logger.hpp>
+#include <cluster/secret.hpp>
 #include <cstdint>
 #include <cstdio>
 #include <filesystem>
@@ -129,7 +131,8 @@ void run(const std::vector<std::string>& words) {
     return kv::Store(words[1]).dump(std::cout);
   }
   StandardError sink;
-  Runtime runtime = Runtime::threads({.security = Insecure{}, .log_sink = &sink});
+  auto tls = tls_from_secret(secret_from_environment()).value();
+  Runtime runtime = Runtime::threads({.security = tls, .log_sink = &sink});
   if (words[0] == "client") {
     const auto members = parse_endpoints(words[1]).value();
     auto client = LogClient::open(runtime, {.cluster = cluster_id, .members = members}).value();

@@ -1,9 +1,9 @@
 // Three copies of this program form a cluster, and count the words of all files below a folder with
 // map and reduce tasks on their own agents. Any one copy may be killed at any time. Start each with
-// its own address first; Enter ends it:
+// the same CLUSTER_SECRET (cluster/secret.hpp) and its own address first; Enter ends it:
 //   wordcount 127.0.0.1:7001 127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003 /usr/include
-// It links only cluster::node_core. Its tasks are this program too, so each machine needs the
-// program and the folder at the same paths. It uses no TLS: keep it on a trusted network.
+// It links only the core of a node and its CA. Its tasks are this program too, so each machine
+// needs the program and the folder at the same paths.
 #include <cctype>
 #include <cluster/client.hpp>
 #include <cluster/node.hpp>
@@ -122,17 +122,16 @@ void download(const cluster::Client::JobApi& jobs, const cluster::JobHandle& job
   }
 }
 
-void serve(const std::string& address, const std::string& addresses, const fs::path& folder) {
-  const auto copies = cluster::Discovery::parse(addresses).value();
+void serve(const std::string& address, const std::string& peers, const fs::path& folder) {
   cluster::NodeOptions options{.directory = "wordcount." + address,
                                .listen = cluster::parse_endpoint(address).value(),
                                .agent_timeout = std::chrono::seconds(5)};
-  auto runtime = cluster::Runtime::threads({.security = cluster::Insecure{}});
+  auto runtime = cluster::Runtime::threads();
   std::cout << "waiting for the other copies\n";
 
-  options.formation = cluster::Formation::expect(3, copies, "a secret of your own");
+  options.enrollment = {.secret = cluster::secret_from_environment(), .peers = peers};
   options.agent.emplace().resources = cluster::Resources::parse("cpus:1;mem:512").value();
-  auto node = cluster::Node::open_with(runtime, options, {}).value();  // No optional features.
+  auto node = cluster::Node::open_with(runtime, options, {cluster::NodeFeature::ca()}).value();
   node.wait_until_serving(std::chrono::hours(24)).get().value();
   const auto jobs = node.client().job_api();
   const auto job = jobs.submit(word_count(folder)).get().value();  // It runs once.

@@ -1,6 +1,7 @@
 """The base of tests that run several copies of an example and read the lines that they print."""
 import os
 import queue
+import secrets
 import shutil
 import subprocess
 import sys
@@ -12,6 +13,7 @@ from harness import free_ports
 
 PROGRAMS = [os.path.abspath(path) for path in sys.argv[1:]]
 DEADLINE = 120  # Seconds that a line may take on a busy machine.
+os.environ["CLUSTER_SECRET"] = secrets.token_hex(32)  # Every example that a test starts inherits it.
 
 
 class Copy:

@@ -12,9 +12,10 @@ import tempfile
 import time
 import unittest
 
+from copies import PROGRAMS
 from harness import free_ports
 
-LIBRARY = os.path.abspath(sys.argv[1])
+[LIBRARY] = PROGRAMS
 DEADLINE = 90  # Seconds that anything may take on a busy machine.
 
 

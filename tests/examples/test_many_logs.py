@@ -8,9 +8,10 @@ import sys
 import tempfile
 import unittest
 
+from copies import PROGRAMS
 from harness import free_ports
 
-PROGRAM = os.path.abspath(sys.argv[1])
+[PROGRAM] = PROGRAMS
 
 
 class ManyLogs(unittest.TestCase):

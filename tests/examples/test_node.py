@@ -11,7 +11,8 @@ from copies import PROGRAMS, CopiesTest
 
 class Node(CopiesTest):
     def start_on(self, port):
-        return self.start(port, PROGRAMS[0], port, *self.ports)
+        peers = ",".join(f"127.0.0.1:{one}" for one in self.ports)
+        return self.start(port, PROGRAMS[0], f"127.0.0.1:{port}", peers)
 
     def count_by(self, ports, above=0):
         """Waits until each of these copies has counted beyond `above` and returns the highest

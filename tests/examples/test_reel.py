@@ -14,9 +14,10 @@ import tempfile
 import threading
 import unittest
 
+from copies import PROGRAMS
 from harness import free_ports, kill_all, processes_of, until
 
-REEL = os.path.abspath(sys.argv[1])
+[REEL] = PROGRAMS
 DEADLINE = 90  # Seconds that anything may take on a busy machine.
 
 # Replaces ffmpeg: reports which piece is made and then waits until the file `gate` exists.
@@ -60,8 +61,7 @@ class Reel(unittest.TestCase):
         copy = subprocess.Popen(
             [REEL, f"{self.folder}/{number}", f"127.0.0.1:{self.ports[number]}",
              ",".join(f"127.0.0.1:{port}" for port in self.ports)],
-            env={**os.environ, "REEL_SECRET": "a secret of the tests",
-                 "PATH": f"{self.folder}/bin:{os.environ['PATH']}"},
+            env={**os.environ, "PATH": f"{self.folder}/bin:{os.environ['PATH']}"},
             text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         reader = threading.Thread(target=self.read, args=(number, copy.stdout))
         reader.start()

@@ -1,4 +1,4 @@
-"""The demo's example links the core of a node, and no optional feature.
+"""The demo's example links the core of a node and its CA, and no other optional feature.
 
 Usage: test_link_map.py MAP BUILD
 """
@@ -13,10 +13,10 @@ MAP, BUILD = sys.argv[1:]
 
 
 class LinkMap(unittest.TestCase):
-    def test_no_linked_library_has_a_source_of_a_feature(self):
+    def test_no_linked_library_has_a_source_of_another_feature(self):
         sources = sources_of(BUILD, set(re.findall(r"lib(cluster_\w+)\.a\(", pathlib.Path(MAP).read_text())))
         self.assertLessEqual({"src/node/node.cpp", "src/master/jobs/core.cpp", "src/agentlib/core.cpp"}, sources)
-        self.assertEqual([], optional_among(sources))
+        self.assertEqual([], [name for name in optional_among(sources) if not re.search("/(ca|pki)/", name)])
 
     def test_the_sources_of_features_are_recognised_in_each_layer(self):
         for layer in ("node", "master", "client", "agent"):

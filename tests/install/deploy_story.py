@@ -23,10 +23,11 @@ def check_deploy_example(test, *command):
     if shutil.which("cluster", path=path):
         test.skipTest("this system has a program named cluster")
     addresses = [f"127.0.0.1:{port}" for port in free_ports(3)]
+    secret = "CLUSTER_SECRET=" + os.environ["CLUSTER_SECRET"]
     lines = queue.Queue()
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder, contextlib.ExitStack() as cleanup:
         def start(own):
-            copy = Copy(own, ["env", "-i", f"PATH={path}", *command, own, ",".join(addresses)], folder, lines)
+            copy = Copy(own, ["env", "-i", f"PATH={path}", secret, *command, own, ",".join(addresses)], folder, lines)
             cleanup.callback(copy.kill)
             return copy
 

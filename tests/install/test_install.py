@@ -64,10 +64,7 @@ class Installed(unittest.TestCase):
     def check_deploys(self, program, *variables):
         if not self.installed("/cluster-supervisor"):
             self.skipTest("built without the supervisor")
-        # A program finds the supervisor in the prefix in which it is installed itself.
-        folder = os.path.join(self.prefix, "sbin")
-        os.makedirs(folder, exist_ok=True)
-        check_deploy_example(self, *variables, shutil.copy(program, folder))
+        check_deploy_example(self, *variables, program)
 
     def installed(self, ending):
         return sorted(os.path.join(folder, name) for folder, _, names in os.walk(self.prefix)
@@ -119,7 +116,10 @@ class Installed(unittest.TestCase):
         self.assertEqual("hello from Go\n", run(scratch("outside_go", "example"), scratch("member"), address,
                                                 env=environment))
         run(GO, "build", cwd=scratch("outside_go", "deploy"), env=environment)
-        self.check_deploys(scratch("outside_go", "deploy", "deploy"), "LD_LIBRARY_PATH=" + environment["LD_LIBRARY_PATH"])
+        # A program that is not linked with CMake finds the supervisor in the prefix in which it is installed itself.
+        os.makedirs(os.path.join(self.prefix, "sbin"), exist_ok=True)
+        program = shutil.copy(scratch("outside_go", "deploy", "deploy"), os.path.join(self.prefix, "sbin"))
+        self.check_deploys(program, "LD_LIBRARY_PATH=" + environment["LD_LIBRARY_PATH"])
 
     def test_the_installed_program_runs_a_task_with_the_installed_supervisor(self):
         program = os.path.join(self.prefix, "bin", "cluster")

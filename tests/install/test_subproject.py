@@ -67,7 +67,7 @@ class Subproject(unittest.TestCase):
         self.assertNotRegex(run("ninja", "-C", self.build, "-t", "deps"), "/(nlohmann|curl|cctz|fmt|re2)/")
 
     def test_the_core_of_a_node_compiles_no_optional_feature(self):
-        self.configure(ADD, "../../../examples/wordcount/wordcount", "node_core")
+        self.configure(ADD, "../../features/core_test", "node_core")
         targets = set(re.findall(r" -o \S*?(\w+)\.dir/", run("ninja", "-C", self.build, "-t", "commands", "all")))
         helper = runpy.run_path(f"{SOURCE}/tests/features/optional_sources.py")
         self.assertLessEqual({"mine", "cluster_node_core", "cluster_supervisor"}, targets)

@@ -1,6 +1,7 @@
 """The directories and backups that each release has written open whole. See tests/formats/README.md."""
 import json
 import os
+import secrets
 import shutil
 import subprocess
 import time
@@ -224,10 +225,12 @@ class ShardFormatsTest(StoredDataTest):
     """Each shard has the rows 100 * SHARD to 100 * SHARD + 29. Host 3 has stopped before the last ten."""
 
     HOSTS = {1: (2, 3, 4), 2: (1, 2, 3)}  # By shard.
+    SECRET = secrets.token_hex(32)
 
     def start(self, number: int) -> subprocess.Popen[str]:
         host = subprocess.Popen([os.environ["CLUSTER_SQLITE_SHARDS"], str(number), "7001", "7002", "7003", "7004"], cwd=BASE,
-                                stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+                                env=os.environ | {"CLUSTER_SECRET": self.SECRET}, stdin=subprocess.PIPE,
+                                stdout=subprocess.PIPE, text=True)
         self.enterContext(host)
         self.addCleanup(host.kill)
         return host

@@ -11,6 +11,7 @@ import itertools
 import os
 import pathlib
 import random
+import secrets
 import shutil
 import subprocess
 import tempfile
@@ -257,6 +258,7 @@ def run(build: pathlib.Path, cache: installation.Cache) -> None:
         raise installation.Missing("install the Debian package librocksdb-dev")
     checker = cache.go_program(steps.ROOT / "tools/acceptance.d/linearizable")
     seed = int(os.environ.get("CLUSTER_ACCEPTANCE_SEED") or random.getrandbits(32))
+    os.environ["CLUSTER_SECRET"] = secrets.token_hex(32)
     machines.go_apart()
     work = pathlib.Path(tempfile.mkdtemp(prefix="cluster-rocksdb-"))
     print(f"CLUSTER_ACCEPTANCE_SEED={seed}; a failure leaves the logs in {work}", flush=True)

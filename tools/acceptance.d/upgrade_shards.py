@@ -1,12 +1,17 @@
-"""A sharded log under writes, whose hosts are upgraded one at a time: examples/sqlite_shards of both versions."""
+"""A sharded log under writes, whose hosts are upgraded one at a time: the release's sqlite_shards on both libraries."""
 from __future__ import annotations
 
 import concurrent.futures
 import contextlib
+import os
 import pathlib
+import secrets
 import subprocess
 import threading
 
+import sqlite_shards
+import steps
+import upgrade_release
 from local_mesos import Failure, free_ports, until
 from upgrade_workload import expect
 
@@ -15,13 +20,24 @@ SHARDS = (1, 2)
 SPARE_HOST = 4
 CLIENT = 0
 WRITE_PAUSE_SECONDS = 0.02
+SECRET = secrets.token_hex(32)
+
+
+def rebuild_example(build: pathlib.Path, project: pathlib.Path) -> pathlib.Path:
+    """Compiles the release's example with the library of `build`, as its author would for an upgrade."""
+    source = subprocess.check_output(["git", "show", f"{upgrade_release.COMMIT}:{upgrade_release.SHARDS}.cpp"], cwd=steps.ROOT)
+    (project / "sqlite_shards.cpp").write_bytes(source)
+    (project / "CMakeLists.txt").write_text(sqlite_shards.PROJECT)
+    steps.build_outside(build, project, "-DASIO=.")
+    return project / "build/sqlite_shards"
 
 
 class Process:
     """Answers each command with one line, at the latest when the example's own timeout has passed."""
 
     def __init__(self, command: list[str], directory: pathlib.Path) -> None:
-        self.process = subprocess.Popen(command, cwd=directory, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.process = subprocess.Popen(command, cwd=directory, env=os.environ | {"CLUSTER_SECRET": SECRET}, text=True,
+                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 
     def ask(self, command: str) -> str:
         assert self.process.stdin is not None and self.process.stdout is not None

@@ -6,6 +6,7 @@ import pathlib
 import shutil
 import signal
 import sys
+import tempfile
 
 import compose_shop
 import installation
@@ -16,7 +17,7 @@ import upgrade_release
 from bare_machines import Machine
 from local_mesos import Failure, Operator, until
 from production import restore_master
-from upgrade_shards import HOSTS, ShardedLog
+from upgrade_shards import HOSTS, ShardedLog, rebuild_example
 from upgrade_team_workload import PROJECT, TeamWorkload, check_refusals
 from upgrade_workload import expect
 
@@ -100,14 +101,14 @@ class TeamUpgrade:
 
 def main() -> None:
     signal.signal(signal.SIGTERM, compose_shop.end)
-    release, build = map(pathlib.Path, sys.argv[1:])
+    release, build, rebuilt = map(pathlib.Path, sys.argv[1:])
     machines.go_apart()
     with team_machines.team_cluster(release) as cluster:
         cluster.create("")
         cluster.invite(PROJECT)
         cluster.await_voters()
         programs = upgrade.copy_programs(build, cluster.network.directory)
-        example = pathlib.Path(shutil.copy(build / upgrade_release.SHARDS, programs))
+        example = pathlib.Path(shutil.copy(rebuilt, programs))
         with ShardedLog(cluster.network.directory, release / upgrade_release.SHARDS, example) as shards:
             shards.start()
             TeamUpgrade(cluster, programs, shards).run()
@@ -119,9 +120,11 @@ def run(build: pathlib.Path, cache: installation.Cache) -> None:
     installation.require(nft="nftables")
     if not upgrade_release.SQLITE_HEADER.exists():
         raise installation.Missing("install the Debian package libsqlite3-dev")
-    if not all((build / program).exists() for program in ("apps/cluster/cluster", upgrade_release.SHARDS)):
-        raise Failure(f"programs are missing in {build}: build the targets cluster_program and sqlite_shards")
-    machines.run_apart(__file__, str(upgrade_release.build(cache)), str(build))
+    if not (build / "apps/cluster/cluster").exists():
+        raise Failure(f"the program is missing in {build}: build the target cluster_program")
+    release = upgrade_release.build(cache)
+    with tempfile.TemporaryDirectory(prefix="cluster-upgrade-") as project:
+        machines.run_apart(__file__, str(release), str(build), str(rebuild_example(build, pathlib.Path(project))))
 
 
 if __name__ == "__main__":

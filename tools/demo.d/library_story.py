@@ -5,6 +5,7 @@ import contextlib
 import os
 import pathlib
 import re
+import secrets
 import signal
 import subprocess
 import sys
@@ -85,7 +86,8 @@ def show_source() -> None:
 
 def main() -> int:
     files = header_files()
-    say(f"three copies of one program form a cluster, and count the words of {len(files)} files in /usr/include")
+    os.environ["CLUSTER_SECRET"] = secrets.token_hex(32)
+    say(f"three copies of one program form a cluster from one secret, and count the words of {len(files)} files in /usr/include")
     with contextlib.ExitStack() as cleanup:
         copies = []
         for index in range(3):
