@@ -1,33 +1,73 @@
 // Reads and writes. cache_moves.cpp handles the moves of shards.
 #include "cache.hpp"
 
+#include <thread>
+
+using cluster::Bytes;
 using Said = Answer::Said;
 using Verb = Request::Verb;
+using namespace std::chrono_literals;
 
-Answer Cache::ask(Request request) {
-  request.shard = cluster::piece_of(request.item.key, shard_count);
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+namespace {
+
+constexpr auto client_timeout = 10s;
+constexpr auto change_timeout = 2s;
+constexpr auto whole_shard_timeout = 5s;
+
+Answer answer_of(const cluster::Result<Bytes>& response) {
+  if (!response && response.error().outcome == cluster::Outcome::not_applied) {
+    return {.said = Said::unreachable, .item = {}};
+  }
+  Answer answer;
+  return response && decode(*response, answer) ? std::move(answer) : Answer();
+}
+
+}  // namespace
+
+Answer Cache::ask(const Request& request) {
+  const Bytes body = encode(request);
+  const auto deadline = std::chrono::steady_clock::now() + client_timeout;
   for (;;) {
-    Answer said{.said = Said::elsewhere, .item = {}};
-    const cluster::PieceOwner owner = owners_->owner_of(request.shard);
-    if (owner.is_self) {
-      said = answer(request);
-    } else if (!owner.address.empty()) {
-      said = copies_.ask(owner.address, request);
-    }
-    // The shard may be moving. The request is repeated if it was not carried out, or if a
-    // repetition is harmless.
-    const bool is_over = said.said == Said::unsure
-                             ? request.verb != Verb::get
-                             : said.said != Said::elsewhere && said.said != Said::unreachable;
-    if (is_over || std::chrono::steady_clock::now() > deadline) return said;
-    std::unique_lock lock(mutex_);
-    news_.wait_for(lock, std::chrono::milliseconds(20));
+    // The call waits for an owner, and follows the shard if it moves.
+    Answer said = answer_of(
+        owners_->call(request.item.key, "owner", body, {.timeout = client_timeout}).get());
+    // The owner may be looking for a second copy. A read is also repeated if the owner was lost.
+    const bool is_repeated =
+        said.said == Said::elsewhere || (said.said == Said::unsure && request.verb == Verb::get);
+    if (!is_repeated || std::chrono::steady_clock::now() > deadline) return said;
+    std::this_thread::sleep_for(20ms);
   }
 }
 
-Answer Cache::on_copy(const Request& request) {
-  if (request.shard >= shard_count) return {.said = Said::refused, .item = {}};
+Answer Cache::ask_copy(const std::string& copy, const Request& request) {
+  // A call would wait for an absent copy to return.
+  if (!is_up(copy)) return {.said = Said::unreachable, .item = {}};
+  const bool is_whole = request.verb == Verb::take || request.verb == Verb::keep;
+  const cluster::CallOptions options{.timeout = is_whole ? whole_shard_timeout : change_timeout};
+  return answer_of(work_.call(copy, "second", encode(request), options).get());
+}
+
+cluster::Op<Bytes> Cache::on_client_request(const cluster::IncomingCall& call) {
+  Request request;
+  if (!decode(call.body(), request) || call.piece() >= shard_count) {
+    return cluster::Op<Bytes>::ready(encode(Answer{.said = Said::refused, .item = {}}));
+  }
+  request.shard = call.piece();
+  if (request.verb == Verb::get) return cluster::Op<Bytes>::ready(encode(read(request)));
+  // A handler must not block, but a write waits for earlier ones and for the second copy.
+  cluster::Promise<Bytes> promise;
+  cluster::Op<Bytes> response = promise.op();
+  std::thread([this, request = std::move(request), promise = std::move(promise)]() mutable {
+    promise.complete(encode(write(request)));
+  }).detach();
+  return response;
+}
+
+Answer Cache::on_owner_request(const cluster::IncomingCall& call) {
+  Request request;
+  if (!decode(call.body(), request) || request.shard >= shard_count) {
+    return {.said = Said::refused, .item = {}};
+  }
   Shard& shard = shards_[request.shard];
   auto say = [](bool is_done) {
     return Answer{.said = is_done ? Said::yes : Said::refused, .item = {}};
@@ -41,12 +81,11 @@ Answer Cache::on_copy(const Request& request) {
       std::lock_guard lock(shard.mutex);
       return say(request.token == shard.whole && request.token == shard.newest);
     }
-    default: return answer(request);
+    default: return say(false);
   }
 }
 
-Answer Cache::answer(const Request& request) {
-  if (request.verb != Verb::get) return write(request);
+Answer Cache::read(const Request& request) {
   Shard& shard = shards_[request.shard];
   std::lock_guard lock(shard.mutex);
   if (!shard.serves()) return {.said = Said::elsewhere, .item = {}};
@@ -75,12 +114,12 @@ Answer Cache::write(const Request& request) {
     change.item.version = shard.version + 1;
     second = shard.second;
   }
-  bool is_there = copies_.ask(second, change).is_yes();
+  bool is_there = ask_copy(second, change).is_yes();
   if (!is_there && copy_to_second(change.shard, change.token)) {
     std::unique_lock lock(shard.mutex);
     second = shard.second;
     lock.unlock();
-    is_there = copies_.ask(second, change).is_yes();
+    is_there = ask_copy(second, change).is_yes();
   }
   if (!is_there || !apply(shard, change)) return {.said = Said::unsure, .item = {}};
   ++sets_;

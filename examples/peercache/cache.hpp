@@ -5,6 +5,9 @@
 // shard, and only the newest owner can change it. The next owner therefore knows whom to ask. Once
 // asked, these copies refuse writes of an earlier owner, which may not know that it was replaced.
 // So the loss of any one copy loses no confirmed write.
+//
+// The copies call each other (cluster/calls.hpp): the handler "owner" takes a client's request at
+// the owner of its key, and "second" takes an owner's request at the other copy of its shard.
 #pragma once
 
 #include <cluster/work.hpp>
@@ -21,17 +24,16 @@
 #include <vector>
 
 #include "items.hpp"
-#include "message.hpp"
+#include "request.hpp"
 
 class Cache {
  public:
   static constexpr std::uint32_t shard_count = 64;
 
-  // Others reach this copy at `address`. The cache serves until the process ends.
-  Cache(cluster::Registry& registry, cluster::Work& work, std::string address);
+  // `name` is this copy's name in `work`. The cache serves until the process ends.
+  Cache(cluster::Registry& registry, cluster::Work& work, std::string name);
 
-  Answer ask(Request request);             // A client's request, at any copy.
-  Answer on_copy(const Request& request);  // A request from another copy.
+  Answer ask(const Request& request);  // A client's request, at any copy.
   std::vector<std::pair<std::string, std::uint64_t>> stats();
 
  private:
@@ -56,9 +58,12 @@ class Cache {
   };
 
   // For the owner of a shard.
-  Answer answer(const Request& request);
+  cluster::Op<cluster::Bytes> on_client_request(const cluster::IncomingCall& call);
+  Answer read(const Request& request);
   Answer write(const Request& request);
+  Answer ask_copy(const std::string& copy, const Request& request);
   // For both copies that have the shard.
+  Answer on_owner_request(const cluster::IncomingCall& call);
   Answer give(Shard& shard, const Request& request);
   bool keep(Shard& shard, const Request& all);
   bool apply(Shard& shard, const Request& change);
@@ -74,9 +79,8 @@ class Cache {
 
   cluster::Registry& registry_;
   cluster::Work& work_;
-  const std::string address_;
+  const std::string name_;
   std::array<Shard, shard_count> shards_;
-  Copies copies_;
   std::atomic<std::uint64_t> gets_ = 0, hits_ = 0, sets_ = 0, lost_ = 0;
 
   std::mutex mutex_;

@@ -19,8 +19,13 @@ std::string row_of(std::uint32_t number) { return "shard/" + std::to_string(numb
 
 }  // namespace
 
-Cache::Cache(cluster::Registry& registry, cluster::Work& work, std::string address)
-    : registry_(registry), work_(work), address_(std::move(address)) {
+Cache::Cache(cluster::Registry& registry, cluster::Work& work, std::string name)
+    : registry_(registry), work_(work), name_(std::move(name)) {
+  using Response = cluster::Op<cluster::Bytes>;
+  work.serve("owner", [this](const auto& call) { return on_client_request(call); }).value();
+  work.serve("second",
+             [this](const auto& call) { return Response::ready(encode(on_owner_request(call))); })
+      .value();
   cluster::WorkHandlers handlers;
   handlers.start = [this](cluster::Piece piece) {
     Shard& shard = shards_[piece.number()];
@@ -32,7 +37,6 @@ Cache::Cache(cluster::Registry& registry, cluster::Work& work, std::string addre
   };
   handlers.stop = [this](const cluster::Piece&, cluster::StopReason) { tell_news(); };
   owners_ = work.provide("shard", {.count = shard_count, .members_min = 2}, handlers).value();
-  owners_->watch([this](const std::vector<cluster::PieceOwner>&) { news_.notify_all(); });
   for (std::uint32_t i = 0; i < tenders; ++i) std::thread([this, i] { tend_shards(i); }).detach();
 }
 
@@ -44,13 +48,13 @@ void Cache::tell_news() {
 
 bool Cache::has_all(const std::string& copy, std::uint32_t number, std::uint64_t token) {
   const Request question{.verb = Verb::check, .shard = number, .token = token, .item = {}};
-  return is_up(copy) && copies_.ask(copy, question).is_yes();
+  return ask_copy(copy, question).is_yes();
 }
 
 bool Cache::is_up(const std::string& copy) const {
   const std::vector<cluster::WorkMember> members = work_.members();
   return std::any_of(members.begin(), members.end(),
-                     [&](const cluster::WorkMember& member) { return member.address == copy; });
+                     [&](const cluster::WorkMember& member) { return member.name == copy; });
 }
 
 void Cache::tend_shards(std::uint32_t first) {
@@ -108,15 +112,12 @@ bool Cache::take_over(std::uint32_t number, std::uint64_t token) {
   text >> take.item.version;
   if (take.item.version > token) return false;  // There is already a newer owner.
   std::vector<std::string> copies{std::istream_iterator<std::string>(text), {}};
-  // Copies that are up come first, because the others may not answer for a long time.
-  std::partition(copies.begin(), copies.end(), [this](const auto& copy) { return is_up(copy); });
   Answer all{.said = Said::missing, .item = {}};
   bool is_anyone_silent = false;
   for (std::size_t i = 0; i < copies.size() && !all.is_yes(); ++i) {
-    all = copies[i] == address_ ? give(shard, take) : copies_.ask(copies[i], take);
+    all = copies[i] == name_ ? give(shard, take) : ask_copy(copies[i], take);
     if (all.said == Said::refused) return false;  // There is already a newer owner.
-    is_anyone_silent |=
-        all.said == Said::unsure || (all.said == Said::unreachable && is_up(copies[i]));
+    is_anyone_silent |= all.said == Said::unsure || all.said == Said::unreachable;
   }
   if (!all.is_yes() && is_anyone_silent && std::chrono::steady_clock::now() < shard.patience) {
     return false;
@@ -141,12 +142,11 @@ bool Cache::copy_to_second(std::uint32_t number, std::uint64_t token) {
   const std::vector<cluster::WorkMember> members = work_.members();
   for (std::size_t i = 0; i < members.size(); ++i) {
     const cluster::WorkMember& other = members[(number + i) % members.size()];
-    // Compares addresses, because the cluster may still list this copy under its name before a
-    // crash.
-    if (other.address == address_ || other.is_leaving) continue;
-    if (!copies_.ask(other.address, all).is_yes()) continue;
+    // Compares names, because the cluster may still list this copy from before a crash.
+    if (other.name == name_ || other.is_leaving) continue;
+    if (!ask_copy(other.name, all).is_yes()) continue;
 
-    const std::string row = std::to_string(token) + ' ' + address_ + ' ' + other.address;
+    const std::string row = std::to_string(token) + ' ' + name_ + ' ' + other.name;
     cluster::Transaction change;
     change.when = {
         cluster::Compare::to_modified(row_of(number), cluster::Compare::Is::equal, shard.row)};
@@ -158,7 +158,7 @@ bool Cache::copy_to_second(std::uint32_t number, std::uint64_t token) {
     if (!changed || !changed->succeeded) return false;
     lock.lock();
     shard.row = changed->revision;
-    shard.second = other.address;
+    shard.second = other.name;
     return true;
   }
   return false;

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <unordered_map>
 
-#include "message.hpp"
+#include "request.hpp"
 
 class Items {
  public:

@@ -1,6 +1,6 @@
 // A build cache without a server. Each machine of a team runs a copy of this program, and each copy
 // has access to everything that any of them compiled. Run it on at least three machines with the
-// same PEERCACHE_SECRET:
+// same CLUSTER_SECRET:
 //
 //   peercache DIRECTORY 10.0.0.1:7401 10.0.0.1:7400 10.0.0.1:7400,10.0.0.2:7400,10.0.0.3:7400
 //
@@ -25,28 +25,23 @@ int complain(const std::string& why) {
 
 int run(const std::string& directory, const std::string& clients, const std::string& member,
         const std::string& others) {
+  cluster::Runtime runtime = cluster::Runtime::threads();
+  auto node = cluster::Node::open(
+      runtime, {.directory = directory,
+                .listen = cluster::parse_endpoint(member).value(),
+                .leads_tasks = false,
+                .enrollment = {.secret = cluster::secret_from_environment(), .peers = others}});
+  if (!node) return complain(node.error().message());
+  node->on_failed([](const cluster::Error& why) { std::_Exit(complain(why.message())); });
+
   sigset_t ends;
   ::sigemptyset(&ends);
   ::sigaddset(&ends, SIGTERM);
   ::sigaddset(&ends, SIGINT);
-  // Blocks the signals in all threads. They are waited for below.
+  // Blocks the signals in all further threads, as the library does. They are waited for below.
   ::pthread_sigmask(SIG_BLOCK, &ends, nullptr);
-  const char* secret = std::getenv("PEERCACHE_SECRET");
-  if (!secret) return complain("PEERCACHE_SECRET is not set: the same on all machines");
-  cluster::Runtime runtime = cluster::Runtime::threads({.security = cluster::Insecure{}});
-  cluster::NodeOptions options;
-  options.directory = directory;
-  options.listen = cluster::Discovery::parse(member).value().find().value().at(0);
-  options.formation =
-      cluster::Formation::expect(3, cluster::Discovery::parse(others).value(), secret);
-  options.leads_tasks = false;
-  auto node = cluster::Node::open(runtime, options);
-  if (!node) return complain(node.error().message());
-  node->on_failed([](const cluster::Error& why) { std::_Exit(complain(why.message())); });
-
-  cluster::Work work =
-      node->open_work({.address = clients, .ttl = std::chrono::seconds(3)}).value();
-  Cache cache(node->registry(), work, clients);
+  cluster::Work work = node->open_work({.member = member}).value();
+  Cache cache(node->registry(), work, member);
   std::thread([&] {
     std::exit(complain(accept_at(clients, [&cache](Connection& client) { serve(client, cache); })));
   }).detach();

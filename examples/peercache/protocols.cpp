@@ -4,6 +4,7 @@
 #include <charconv>
 #include <ctime>
 #include <iterator>
+#include <map>
 #include <sstream>
 
 using Said = Answer::Said;
@@ -98,7 +99,7 @@ bool answer_http(std::iostream& client, const Words& request, Cache& cache) {
     if (head.waits) client << "HTTP/1.1 100 Continue\r\n\r\n" << std::flush;
     read_value(client, what.item.value, head.length);
     if (!client) return false;
-    Answer answer = cache.ask(std::move(what));
+    Answer answer = cache.ask(what);
     status = status_of(answer.said, method == "PUT" ? Verb::set : Verb::get);
     body = std::move(answer.item.value);
   } else if (!status) {
@@ -169,7 +170,7 @@ const char* answer_store(std::iostream& client, const Words& words, Verb verb, C
   read_value(client, item.value, size);
   std::string end;
   if (!read_line(client, end) || !end.empty()) return "CLIENT_ERROR bad data chunk";
-  return word_of(cache.ask(std::move(request)).said, verb);
+  return word_of(cache.ask(request).said, verb);
 }
 
 bool answer_memcached(std::iostream& client, const Words& words, Cache& cache) {
@@ -206,12 +207,6 @@ bool answer_memcached(std::iostream& client, const Words& words, Cache& cache) {
 
 void serve(Connection& client, Cache& cache) {
   for (bool goes_on = true; goes_on && client.flush();) {
-    if (client.peek() == request_mark) {
-      Request request;
-      goes_on = static_cast<bool>(client >> request);
-      if (goes_on) client << cache.on_copy(request);
-      continue;
-    }
     std::string line;
     if (!read_line(client, line)) return;
     const Words words = words_of(line);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "cache.hpp"
+#include "socket.hpp"
 
-// Answers all requests, including those of other copies, until the connection ends.
+// Answers all requests until the connection ends.
 void serve(Connection& client, Cache& cache);

@@ -15,21 +15,19 @@
 
 namespace {
 
-constexpr timeval copy_patience{.tv_sec = 5, .tv_usec = 0};
 // The maximum time between two requests.
 constexpr timeval client_patience{.tv_sec = 600, .tv_usec = 0};
 constexpr int connections_max = 800;  // Below the usual limit for descriptors.
 
-void set_patience(int descriptor, const timeval& patience) {
+void set_patience(int descriptor) {
   const int on = 1;
   ::setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  ::setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
-  ::setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+  ::setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &client_patience, sizeof client_patience);
+  ::setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &client_patience, sizeof client_patience);
 }
 
-// Returns a socket for which `use(descriptor, address)` returned 0, or -1.
-template <class Use>
-int open_socket(const std::string& address, Use use) {
+// Returns a listening socket, or -1.
+int listen_at(const std::string& address) {
   const std::size_t colon = address.rfind(':');
   if (colon == std::string::npos) return -1;
   addrinfo wanted{};
@@ -38,7 +36,14 @@ int open_socket(const std::string& address, Use use) {
   const std::string host = address.substr(0, colon);
   if (::getaddrinfo(host.c_str(), &address[colon + 1], &wanted, &found) != 0) return -1;
   int descriptor = ::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (descriptor >= 0 && use(descriptor, found) != 0) ::close(std::exchange(descriptor, -1));
+  if (descriptor >= 0) {
+    const int on = 1;
+    ::setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    if (::bind(descriptor, found->ai_addr, found->ai_addrlen) != 0 ||
+        ::listen(descriptor, SOMAXCONN) != 0) {
+      ::close(std::exchange(descriptor, -1));
+    }
+  }
   ::freeaddrinfo(found);
   return descriptor;
 }
@@ -87,20 +92,6 @@ Connection::Connection(int descriptor)
 }
 Connection::~Connection() = default;
 
-std::unique_ptr<Connection> Connection::open(const std::string& address) {
-  const int descriptor = open_socket(address, [](int of, const addrinfo* to) {
-    set_patience(of, copy_patience);
-    return ::connect(of, to->ai_addr, to->ai_addrlen);
-  });
-  return descriptor < 0 ? nullptr : std::make_unique<Connection>(descriptor);
-}
-
-bool Connection::is_idle() const {
-  char byte;
-  const ssize_t got = ::recv(buffer_->descriptor, &byte, 1, MSG_PEEK | MSG_DONTWAIT);
-  return good() && got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK);
-}
-
 bool read_line(std::istream& from, std::string& line) {
   char text[8 << 10];
   if (!from.getline(text, sizeof text)) return false;
@@ -110,17 +101,13 @@ bool read_line(std::istream& from, std::string& line) {
 }
 
 std::string accept_at(const std::string& address, std::function<void(Connection&)> serve) {
-  const int listener = open_socket(address, [](int of, const addrinfo* at) {
-    const int on = 1;
-    ::setsockopt(of, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    return ::bind(of, at->ai_addr, at->ai_addrlen) == 0 ? ::listen(of, SOMAXCONN) : -1;
-  });
+  const int listener = listen_at(address);
   if (listener < 0) return "cannot listen at " + address + ": " + std::strerror(errno);
   static std::atomic<int> open = 0;
   for (int descriptor; (descriptor = ::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC)) >= 0 ||
                        errno == ECONNABORTED;) {
     if (descriptor < 0) continue;
-    set_patience(descriptor, client_patience);
+    set_patience(descriptor);
     std::thread([connection = std::make_unique<Connection>(descriptor), serve] {
       if (++open <= connections_max) serve(*connection);
       --open;

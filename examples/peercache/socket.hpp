@@ -1,4 +1,4 @@
-// Blocking TCP connections as streams, for protocols with lines and binary data.
+// The clients' TCP connections as blocking streams, for protocols with lines and binary data.
 #pragma once
 
 #include <functional>
@@ -8,14 +8,8 @@
 
 class Connection final : public std::iostream {
  public:
-  // Connects to "HOST:PORT". Returns null if nobody listens there. No wait on the connection takes
-  // longer than five seconds.
-  static std::unique_ptr<Connection> open(const std::string& address);
-
   explicit Connection(int descriptor);
   ~Connection() override;
-
-  bool is_idle() const;  // The peer is connected and has sent nothing unexpected.
 
  private:
   class Buffer;

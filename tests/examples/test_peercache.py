@@ -15,9 +15,10 @@ import unittest
 import urllib.error
 import urllib.request
 
+from copies import PROGRAMS
 from harness import free_ports, until
 
-PEERCACHE = os.path.abspath(sys.argv[1])
+[PEERCACHE] = PROGRAMS
 DEADLINE = 90  # Seconds that the copies may take to agree on a busy machine.
 
 
@@ -100,19 +101,18 @@ class Peercache(unittest.TestCase):
     def setUp(self):
         self.folder = tempfile.mkdtemp(prefix="cluster_peercache_")
         self.addCleanup(shutil.rmtree, self.folder)
-        ports = free_ports(6)
-        self.ports, self.members = ports[:3], ports[3:]
-        self.copies = [None] * 3
+        ports = free_ports(8)
+        self.ports, self.members = ports[:4], ports[4:]
+        self.copies = [None] * 4  # The last one is not among the peers.
         for number in range(3):
             self.start(number)
-        self.addCleanup(lambda: [self.kill(n) for n in range(3) if self.copies[n]])
+        self.addCleanup(lambda: [self.kill(n) for n in range(4) if self.copies[n]])
         self.wait_until_whole(3)
 
     def start(self, number):
         self.copies[number] = subprocess.Popen(
             [PEERCACHE, f"{self.folder}/{number}", f"127.0.0.1:{self.ports[number]}",
-             f"127.0.0.1:{self.members[number]}", ",".join(f"127.0.0.1:{p}" for p in self.members)],
-            env={**os.environ, "PEERCACHE_SECRET": "a secret of the tests"})
+             f"127.0.0.1:{self.members[number]}", ",".join(f"127.0.0.1:{p}" for p in self.members[:3])])
 
     def kill(self, number, how=signal.SIGKILL):
         self.copies[number].send_signal(how)
@@ -130,7 +130,7 @@ class Peercache(unittest.TestCase):
     def wait_until_whole(self, copies, paused=None):
         """Waits until every shard is served and is on two of the given number of copies."""
         def is_whole():
-            all_stats = [self.stats(n) for n in range(3) if self.copies[n] and n != paused]
+            all_stats = [self.stats(n) for n in range(4) if self.copies[n] and n != paused]
             return (all(s and s["copies"] == copies and s["shards_ready"] == 64
                         and s["shards_on_one_copy"] == 0 for s in all_stats)
                     and sum(s["shards_here"] for s in all_stats) == 64)
@@ -171,11 +171,20 @@ class Peercache(unittest.TestCase):
                          client.ask(f"set a 0 0 5000000\r\n{'x' * 5000000}\r\n"))
         self.assertTrue(client.ask("version\r\n").startswith("VERSION "))
         self.assertEqual(405, http("POST", self.ports[0], "/a", b"")[0])
-        other = Client(self.ports[0])
-        self.addCleanup(other.close)
-        other.socket.sendall(b"#K 99999 1 0 0 0 99999999999 1\n")
-        self.assertEqual(b"", other.file.read())  # The copy closes the connection.
         self.assertEqual("STORED", client.set("a", "still here"))
+
+    def test_a_fourth_copy_takes_shards_over_with_their_items(self):
+        first = Client(self.ports[0])
+        self.addCleanup(first.close)
+        values = {f"key/{number}": str(number) for number in range(200)}
+        self.assertEqual({"STORED"}, {first.set(*item) for item in values.items()})
+        self.start(3)
+        until(lambda: self.stats(3).get("shards_here") == 16, DEADLINE, "the fourth copy has its share")
+        self.wait_until_whole(4)
+        self.assertGreater(self.stats(3)["curr_items"], 0)
+        fourth = Client(self.ports[3])
+        self.addCleanup(fourth.close)
+        self.assertEqual(values, {key: fourth.get(key) for key in values})
 
     def test_no_write_that_was_acknowledged_is_lost_while_copies_are_killed_stand_still_and_leave(self):
         writers = [Writer(name, [self.ports[0], self.ports[port]]) for name, port in (("a", 1), ("b", 2))]

@@ -1,6 +1,4 @@
-#include "message.hpp"
-
-#include <utility>
+#include "request.hpp"
 
 namespace {
 
@@ -31,13 +29,13 @@ std::istream& operator>>(std::istream& from, Item& item) {
 }
 
 std::ostream& operator<<(std::ostream& to, const Request& request) {
-  return to << request_mark << static_cast<char>(request.verb) << ' ' << request.shard << ' '
-            << request.token << ' ' << request.item;
+  return to << static_cast<char>(request.verb) << ' ' << request.shard << ' ' << request.token
+            << ' ' << request.item;
 }
 
 std::istream& operator>>(std::istream& from, Request& request) {
-  char mark = 0, verb = 0;
-  from >> mark >> verb >> request.shard >> request.token >> request.item;
+  char verb = 0;
+  from >> verb >> request.shard >> request.token >> request.item;
   request.verb = static_cast<Request::Verb>(verb);
   return from;
 }
@@ -51,24 +49,4 @@ std::istream& operator>>(std::istream& from, Answer& answer) {
   from >> said >> answer.item;
   answer.said = static_cast<Answer::Said>(said);
   return from;
-}
-
-Answer Copies::ask(const std::string& address, const Request& request) {
-  std::unique_ptr<Connection> connection;
-  {
-    std::lock_guard lock(mutex_);
-    auto& idle = idle_[address];
-    while (!connection && !idle.empty()) {
-      if (idle.back()->is_idle()) connection = std::move(idle.back());
-      idle.pop_back();
-    }
-  }
-  if (!connection) connection = Connection::open(address);
-  if (!connection) return {.said = Answer::Said::unreachable, .item = {}};
-  Answer answer;
-  *connection << request << std::flush;
-  if (!(*connection >> answer)) return {};
-  std::lock_guard lock(mutex_);
-  idle_[address].push_back(std::move(connection));
-  return answer;
 }

@@ -1,16 +1,11 @@
-// The messages between copies of the cache: a line of numbers, then the bytes of the key and the
-// value.
+// Requests to the cache and their answers, which are also the bodies of calls between its copies.
 #pragma once
 
-#include <cstdint>
-#include <iosfwd>
-#include <map>
-#include <memory>
-#include <mutex>
-#include <string>
-#include <vector>
+#include <cluster/types.hpp>
 
-#include "socket.hpp"
+#include <cstdint>
+#include <sstream>
+#include <string>
 
 struct Item {
   std::string key;
@@ -38,7 +33,7 @@ struct Request {
     check = 'C',  // Asks whether the whole shard is here.
   };
   Verb verb = Verb::get;
-  std::uint32_t shard = 0;
+  std::uint32_t shard = 0;  // Only in requests to the second copy, like `token`.
   std::uint64_t token = 0;  // Identifies the owner that sends the request.
   Item item;
 };
@@ -49,7 +44,7 @@ struct Answer {
     missing = 'm',
     refused = 'r',      // A condition of the request does not hold.
     elsewhere = 'e',    // Not here or not now. Nothing was done.
-    unreachable = 'u',  // Nothing was done, as there was no connection.
+    unreachable = 'u',  // Nothing was done, as the request did not arrive.
     unsure = '?',       // The request may have been carried out.
   };
   Said said = Said::unsure;
@@ -64,14 +59,16 @@ std::ostream& operator<<(std::ostream&, const Request&);
 std::istream& operator>>(std::istream&, Request&);
 std::ostream& operator<<(std::ostream&, const Answer&);
 std::istream& operator>>(std::istream&, Answer&);
-inline constexpr char request_mark = '#';  // Begins a request. No line of a client begins with it.
 
-// Connections to other copies, kept for later requests.
-class Copies {
- public:
-  Answer ask(const std::string& address, const Request& request);
+template <class T>
+cluster::Bytes encode(const T& value) {
+  std::ostringstream to;
+  to << value;
+  return cluster::Bytes(std::move(to).str());
+}
 
- private:
-  std::mutex mutex_;
-  std::map<std::string, std::vector<std::unique_ptr<Connection>>> idle_;
-};
+template <class T>
+bool decode(const cluster::Bytes& body, T& value) {
+  std::istringstream from{std::string(body.view())};
+  return static_cast<bool>(from >> value);
+}
