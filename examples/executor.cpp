@@ -2,7 +2,10 @@
 // executor: on the first offer it launches itself as an executor, with a task for each part of the
 // numbers. The executor counts in threads, so a task costs no process.
 //
-//   executor 127.0.0.1:5050 5000000 8        counts those up to 5,000,000 in 8 parts
+//   executor CONTEXT 5000000 8        counts those up to 5,000,000 in 8 parts
+//
+// CONTEXT names a cluster that you have saved with `cluster login` or `cluster context add`.
+#include <cluster/contexts.hpp>
 #include <cluster/executor.hpp>
 #include <cluster/scheduler.hpp>
 
@@ -36,7 +39,8 @@ std::uint64_t count_primes(std::uint64_t first, std::uint64_t end, const std::st
 }
 
 // The executor: gets tasks from its agent, whose data is "FIRST END".
-int run_executor(Runtime& runtime) {
+int run_executor() {
+  Runtime runtime = Runtime::threads();  // It uses only a Unix socket in its sandbox.
   std::map<TaskId, std::jthread> threads;
   auto count = [](const std::stop_token& stop, TaskExecutor& self, const TaskSpec& task) {
     const std::string range(task.data.view());
@@ -137,21 +141,17 @@ class PrimeCounter {
 }  // namespace
 
 int main(int argc, char** argv) {
-  Runtime runtime = Runtime::threads({.security = Insecure{}});
-  if (argc == 2 && std::string(argv[1]) == "--executor") return run_executor(runtime);
-  const std::string master = argc == 4 ? argv[1] : "";
-  const auto colon = master.rfind(':');
-  if (colon == std::string::npos) {
-    std::cerr << "usage: executor MASTER-HOST:PORT LIMIT PARTS\n";
-    return 2;
-  }
+  if (argc == 2 && std::string(argv[1]) == "--executor") return run_executor();
+  if (argc != 4) return std::cerr << "usage: executor CONTEXT LIMIT PARTS\n", 2;
+  const auto credentials = Contexts::open(argv[1]);
+  if (!credentials) return std::cerr << credentials.error().message() << "\n", 2;
+  Runtime runtime = Runtime::threads({.security = credentials->tls()});
   PrimeCounter counter(std::filesystem::canonical("/proc/self/exe"), std::stoull(argv[2]),
                        std::stoull(argv[3]));
   Op<std::uint64_t> result = counter.result();
   auto scheduler = Scheduler::start(
       runtime,
-      {.masters = {{master.substr(0, colon),
-                    static_cast<std::uint16_t>(std::stoi(&master[colon + 1]))}},
+      {.masters = credentials->masters(),
        .name = "primes",
        .failover_timeout = std::chrono::minutes(1)},
       {.on_offers = [&](auto& self, const auto& offers) { counter.on_offers(self, offers); },

@@ -1,11 +1,10 @@
 // A small framework: runs a command N times on the cluster's offers, reports how each run ended,
 // and exits. Failed runs are not repeated; use a job for that.
 //
-//   scheduler 127.0.0.1:5050 20 'echo hello from $HOSTNAME' certs/client-me
+//   scheduler CONTEXT 20 'echo hello from $HOSTNAME'
 //
-// The last argument is a folder made by `cluster certs client`. Without it, the connection to the
-// master uses plain text.
-#include <cluster/open_runtime.hpp>
+// CONTEXT names a cluster that you have saved with `cluster login` or `cluster context add`.
+#include <cluster/contexts.hpp>
 #include <cluster/scheduler.hpp>
 
 #include <condition_variable>
@@ -77,28 +76,18 @@ class RunMany {
 }  // namespace
 
 int main(int argc, char** argv) {
-  const std::string address = argc == 4 || argc == 5 ? argv[1] : "";
-  const auto colon = address.rfind(':');
-  if (colon == std::string::npos) {
-    std::cerr << "usage: scheduler HOST:PORT RUNS COMMAND [CERTIFICATES]\n";
+  if (argc != 4) {
+    std::cerr << "usage: scheduler CONTEXT RUNS COMMAND\n";
     return 2;
   }
-  const cluster::Endpoint master{address.substr(0, colon),
-                                 static_cast<std::uint16_t>(std::atoi(&address[colon + 1]))};
   RunMany runs(std::atoi(argv[2]), argv[3]);
 
-  cluster::Security security = cluster::Insecure{};
-  if (argc == 5) {
-    const std::string folder = argv[4];
-    security = cluster::Tls{cluster::certificate_files({.chain = folder + "/cert.pem",
-                                                        .key = folder + "/key.pem",
-                                                        .authorities = folder + "/ca.pem"})};
-  }
-  auto runtime = cluster::open_runtime({.security = security});  // Checks the certificates.
-  if (!runtime) {
-    std::cerr << runtime.error().message() << "\n";
+  const auto credentials = cluster::Contexts::open(argv[1]);
+  if (!credentials) {
+    std::cerr << credentials.error().message() << "\n";
     return 2;
   }
+  auto runtime = cluster::Runtime::threads({.security = credentials->tls()});
   cluster::SchedulerHandlers handlers;
   handlers.on_offers = [&](auto& scheduler, const auto& offers) {
     runs.on_offers(scheduler, offers);
@@ -110,8 +99,8 @@ int main(int argc, char** argv) {
     std::cerr << error.message() << "\n";
     if (fatal) std::exit(1);
   };
-  auto scheduler =
-      cluster::Scheduler::start(*runtime, {.masters = {master}, .name = "run-many"}, handlers);
+  auto scheduler = cluster::Scheduler::start(
+      runtime, {.masters = credentials->masters(), .name = "run-many"}, handlers);
   if (!scheduler) {
     std::cerr << scheduler.error().message() << "\n";
     return 2;

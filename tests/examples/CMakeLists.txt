@@ -35,6 +35,7 @@ if(TARGET cluster_supervisor)
   example_test(wordcount "the demo counts words correctly while two copies are killed" wordcount)
   example_test(workers "a task starts its own workers with its identity" workers cluster_program)
   example_test(tasks "tasks that a program runs for itself outlive it" tasks)
+  example_test(scheduler "a framework runs a command on the offers of a cluster" scheduler cluster_program)
   example_test(executor "an executor's tasks go on while its agent is killed and restarted"
                executor cluster_program)
   # The scaler is a script, which is no target.

@@ -2,35 +2,24 @@
 
 Usage: test_executor.py EXECUTOR CLUSTER
 """
-import subprocess
+import json
+import pathlib
 import sys
 import unittest
 
-from copies import PROGRAMS, CopiesTest
+from copies import PROGRAMS
+from harness import kill_all
+from saved_cluster import CONTEXT, SavedClusterTest
 
-EXECUTOR, CLUSTER = PROGRAMS
 
-
-class Executors(CopiesTest):
-    def daemon(self, name, *arguments):
-        with open(f"{self.folder}/{name}.log", "ab") as log:
-            process = subprocess.Popen([CLUSTER, *arguments, "--insecure",
-                                        "--dir", f"{self.folder}/{name}"], stdout=log, stderr=log)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
-        return process
-
+class Executors(SavedClusterTest):
     def test_tasks_and_messages_of_an_executor_survive_the_agent(self):
-        master = f"127.0.0.1:{self.ports[0]}"
-        agent = ("agent", "--masters", master, "--resources", "cpus:4;mem:1024", "--no-cgroups")
-        self.daemon("master", "master", "--id", "1", "--members", f"1={master}",
-                    "--cluster-id", "c0ffee")
-        first = self.daemon("worker", *agent)
-        counter = self.start("counter", EXECUTOR, master, "2000000", "5")
+        self.start_cluster("--masters", "1", "--agents", "1", "--agent-cpus", "4")
+        [agent] = json.loads(pathlib.Path(self.directory, "cluster.json").read_text())["agents"]
+        counter = self.start("counter", PROGRAMS[0], CONTEXT, "2000000", "5")
         self.assertRegex(counter.next(), r"counter says hello: \d parts have begun")
-        first.kill()
-        first.wait()
-        self.daemon("worker", *agent)
+        kill_all([agent["pid"]])
+        self.cluster("up")
         line = counter.next()
         while line.startswith("counter says"):
             line = counter.next()

@@ -2,39 +2,26 @@
 
 Usage: test_guest.py GUEST CLUSTER
 """
-import subprocess
+import json
+import os
+import signal
 import sys
 import unittest
 
-from copies import DEADLINE, PROGRAMS, CopiesTest
+from copies import PROGRAMS
+from saved_cluster import CONTEXT, SavedClusterTest
 
-GUEST, CLUSTER = PROGRAMS
 
-
-class Guests(CopiesTest):
+class Guests(SavedClusterTest):
     def hears(self, guest, wanted):
         self.see(lambda name, line: (name, line) == (guest.name, wanted))
 
     def test_guests_see_each_others_changes_though_a_master_is_killed(self):
-        endpoints = [f"127.0.0.1:{port}" for port in self.ports]
-        members = ",".join(f"{i}={endpoint}" for i, endpoint in enumerate(endpoints, 1))
-        masters = []
-        for i in range(1, 4):
-            with open(f"{self.folder}/{i}.log", "wb") as log:
-                masters.append(subprocess.Popen(
-                    [CLUSTER, "master", "--insecure", "--id", str(i), "--members", members,
-                     "--cluster-id", "c0ffee", "--dir", f"{self.folder}/{i}"],
-                    stdout=log, stderr=log))
-            self.addCleanup(masters[-1].wait)
-            self.addCleanup(masters[-1].kill)
-        # There is no leader yet, so the command is repeated after its timeout.
-        subprocess.run([CLUSTER, "kv", "put", "--master", ",".join(endpoints), "--insecure",
-                        "--timeout", f"{DEADLINE}s", "turns", "0"], check=True,
-                       stdout=subprocess.DEVNULL)
-        ann, bob = (self.start(name, GUEST, name, *endpoints) for name in ("ann", "bob"))
+        self.start_cluster()
+        ann, bob = (self.start(name, PROGRAMS[0], CONTEXT, name) for name in ("ann", "bob"))
         ann.type("hello")
         self.hears(bob, "ann: 1 hello")
-        masters[0].kill()
+        os.kill(json.loads(self.cluster("masters", "--json"))[0]["pid"], signal.SIGKILL)
         bob.type("hi")
         self.hears(ann, "ann: 1 hello  bob: 2 hi")
         ann.type("bye")
