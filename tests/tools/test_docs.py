@@ -50,6 +50,11 @@ class Docs(unittest.TestCase):
             for part in re.split(r" *// \.\.\.\n", code):
                 self.assertIn(textwrap.indent(part, "  "), read(program))
 
+    def test_the_program_of_the_embedding_tutorial_has_at_most_25_lines(self):
+        [program] = re.findall(r"cat > app.cpp <<'END'\n(.*?)END\n", read("docs/start/tutorial-embedding.md"), re.DOTALL)
+        self.assertLessEqual(len(program.splitlines()), 25)
+        self.assertLessEqual(max(map(len, program.splitlines())), 110)
+
     def test_the_lines_of_the_demo_in_the_readme_are_lines_that_it_prints(self):
         [shown] = re.findall(r"<!-- demo-output -->\n```\n(.*?)```", read("README.md"), re.DOTALL)
         patterns = [pattern for part in ("story", "shop_story", "checks")
