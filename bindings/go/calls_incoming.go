@@ -57,7 +57,7 @@ func (w *Work) Serve(name string, handler CallHandler) error {
 	}
 	tag := w.addStream(func(e *event) { w.incoming.hear(e, w, handler) })
 	return refusal(w.with(func() C.told {
-		return C.shim_work_serve(w.raw(), charsOf([]byte(name+"\x00")), tag)
+		return C.shim_work_serve(w.raw(), startOf([]byte(name+"\x00")), tag)
 	}))
 }
 
@@ -158,14 +158,14 @@ func (c *IncomingCall) respond(response []byte, err error) {
 	work, id := c.streams.work, c.streams.id
 	if err == nil {
 		err = refusal(work.with(func() C.told {
-			return C.shim_work_respond(work.raw(), id, charsOf(response), C.size_t(len(response)))
+			return C.shim_work_respond(work.raw(), id, startOf(response), C.size_t(len(response)))
 		}))
 	}
 	if err != nil {
 		failure := errorForCaller(err)
 		why := []byte(escapeNul(failure.Message) + "\x00")
 		refusal(work.with(func() C.told {
-			return C.shim_work_fail(work.raw(), id, C.int32_t(failure.Code), charsOf(why))
+			return C.shim_work_fail(work.raw(), id, C.int32_t(failure.Code), startOf(why))
 		}))
 	}
 }

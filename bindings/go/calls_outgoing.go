@@ -59,9 +59,9 @@ func (r *copyRequest) start(ctx context.Context, work *Work, tag uint64, opened 
 	}
 	names := []byte(r.name + "\x00" + r.handler + "\x00")
 	return refusal(work.with(func() C.told {
-		return C.shim_work_request(work.raw(), charsOf(names), flag(r.isKind),
-			(*C.char)(startOfText(r.key)), C.size_t(len(r.key)), charsOf(names[len(r.name)+1:]),
-			charsOf(r.body), C.size_t(len(r.body)), askedWith(ctx).timeout_ms, C.uint64_t(tag), opened)
+		return C.shim_work_request(work.raw(), startOf(names), flag(r.isKind),
+			(*C.char)(startOfText(r.key)), C.size_t(len(r.key)), startOf(names[len(r.name)+1:]),
+			startOf(r.body), C.size_t(len(r.body)), askedWith(ctx).timeout_ms, C.uint64_t(tag), opened)
 	}))
 }
 

@@ -69,7 +69,7 @@ func (s *callStreams) write(data []byte) (int, error) {
 	count := 0
 	for chunk := range slices.Chunk(data, streamPartMax) {
 		_, err := streamValue(s, func(*event) bool { return true }, func(tag C.uint64_t) C.told {
-			return C.shim_work_write(s.work.raw(), s.id, charsOf(chunk), C.size_t(len(chunk)), tag)
+			return C.shim_work_write(s.work.raw(), s.id, startOf(chunk), C.size_t(len(chunk)), tag)
 		})
 		if err != nil {
 			return count, err

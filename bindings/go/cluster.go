@@ -17,15 +17,12 @@ import (
 const abiVersion = C.CLUSTER_ABI_VERSION
 
 // startOf returns the address of a slice's or string's bytes, for a call that copies them.
-func startOf(data []byte) unsafe.Pointer {
+func startOf(data []byte) *C.char {
 	if len(data) == 0 {
 		return nil
 	}
-	return unsafe.Pointer(&data[0])
+	return (*C.char)(unsafe.Pointer(&data[0]))
 }
-
-// charsOf is startOf for a parameter of the type `const char*`.
-func charsOf(data []byte) *C.char { return (*C.char)(startOf(data)) }
 
 func startOfText(text string) unsafe.Pointer {
 	if len(text) == 0 {
@@ -125,7 +122,9 @@ func (a *arena) slice(data unsafe.Pointer, size int) C.cluster_slice {
 	return C.cluster_slice{data: to, size: C.size_t(size)}
 }
 
-func (a *arena) bytes(data []byte) C.cluster_slice { return a.slice(startOf(data), len(data)) }
+func (a *arena) bytes(data []byte) C.cluster_slice {
+	return a.slice(unsafe.Pointer(startOf(data)), len(data))
+}
 
 func (a *arena) text(text string) C.cluster_slice { return a.slice(startOfText(text), len(text)) }
 

@@ -604,3 +604,16 @@ func BenchmarkAppend(b *testing.B) {
 		}
 	}
 }
+
+func TestBytesMayLieInAStructWithPointers(t *testing.T) {
+	t.Parallel()
+	ctx := patient(t)
+	record := &struct {
+		owner *testing.T
+		sum   [32]byte
+	}{owner: t}
+	_, err := openLog(t, newRuntime(t), alone(t)).Append(ctx, record.sum[:])
+	check(t, err)
+	_, err = openRegistry(t).Put(ctx, "sum", record.sum[:])
+	check(t, err)
+}

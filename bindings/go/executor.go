@@ -156,7 +156,7 @@ func (e *Executor) Send(message []byte) error {
 	var memory arena
 	defer memory.free()
 	data := memory.bytes(message)
-	return refusal(e.with(func() C.told { return C.shim_executor_send(e.raw(), data.data, data.size) }))
+	return refusal(e.with(func() C.told { return C.shim_executor_send(e.raw(), (*C.char)(data.data), data.size) }))
 }
 
 // Flush waits until the agent has stored all earlier updates.

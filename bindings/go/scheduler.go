@@ -322,7 +322,7 @@ func (s *Scheduler) Send(executor string, message []byte) error {
 	defer memory.free()
 	id, data := memory.chars(executor), memory.bytes(message)
 	return refusal(s.with(func() C.told {
-		return C.shim_scheduler_send(s.raw(), id, data.data, data.size)
+		return C.shim_scheduler_send(s.raw(), id, (*C.char)(data.data), data.size)
 	}))
 }
 

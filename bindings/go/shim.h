@@ -1,6 +1,8 @@
 // The functions of cluster/c.h in a form that Go can call. Each call returns its error's text,
 // because the library keeps that text per thread and a goroutine may continue on another thread.
 // Arguments are plain values, because Go must not pass pointers to memory that contains pointers.
+// The bytes of a slice are a `char*`: for a `void*`, cgo would refuse a slice of an array that lies
+// in a struct with pointers.
 #pragma once
 
 #include <cluster/c.h>
@@ -66,7 +68,7 @@ static inline told shim_log_open(cluster_runtime* runtime, const cluster_log_opt
                                  cluster_log** out) {
   return tell(cluster_log_open(runtime, options, out));
 }
-static inline told shim_log_append(cluster_log* log, const void* data, size_t size, asked how,
+static inline told shim_log_append(cluster_log* log, const char* data, size_t size, asked how,
                                    uint64_t tag) {
   if (how.timeout_ms == 0) return tell(cluster_log_append(log, slice_of(data, size), NULL, tag));
   const cluster_call call = call_of(how);
@@ -128,7 +130,7 @@ static inline told shim_log_start_writer(cluster_log* log, asked how, uint64_t t
   const cluster_call call = call_of(how);
   return tell(cluster_log_start_writer(log, &call, tag));
 }
-static inline told shim_writer_append(cluster_writer* writer, const void* data, size_t size,
+static inline told shim_writer_append(cluster_writer* writer, const char* data, size_t size,
                                       asked how, uint64_t tag) {
   const cluster_call call = call_of(how);
   return tell(cluster_writer_append(writer, slice_of(data, size), &call, tag));
@@ -137,7 +139,7 @@ static inline told shim_log_read_status(cluster_log* log, cluster_log_status* st
   status->size = sizeof *status;
   return tell(cluster_log_read_status(log, status));
 }
-static inline told shim_snapshot_write(cluster_log* log, uint64_t snapshot, const void* data,
+static inline told shim_snapshot_write(cluster_log* log, uint64_t snapshot, const char* data,
                                        size_t size) {
   return tell(cluster_snapshot_write(log, snapshot, slice_of(data, size)));
 }
@@ -177,7 +179,7 @@ static inline told shim_registry_range(cluster_registry* registry, int32_t kind,
   return tell(cluster_registry_range(registry, &range, &what, &call, tag));
 }
 static inline told shim_registry_put(cluster_registry* registry, const void* key, size_t key_size,
-                                     const void* value, size_t value_size, uint64_t lease,
+                                     const char* value, size_t value_size, uint64_t lease,
                                      asked how, uint64_t tag) {
   const cluster_call call = call_of(how);
   return tell(cluster_registry_put(registry, slice_of(key, key_size), slice_of(value, value_size),
@@ -265,7 +267,7 @@ static inline told shim_registry_lock(cluster_registry* registry, const char* na
   return tell(cluster_registry_lock(registry, name, &options, tag));
 }
 static inline told shim_registry_elect(cluster_registry* registry, const char* name,
-                                       const void* value, size_t value_size, int64_t ttl_ms,
+                                       const char* value, size_t value_size, int64_t ttl_ms,
                                        int64_t patience_ms, asked how, uint64_t tag) {
   const cluster_lock_options options = turn_of(ttl_ms, patience_ms, 0, how);
   return tell(cluster_registry_elect(registry, name, slice_of(value, value_size), &options, tag));
@@ -436,7 +438,7 @@ static inline told shim_scheduler_acknowledge(cluster_scheduler* scheduler, cons
   return tell(cluster_scheduler_acknowledge(scheduler, task, sequence));
 }
 static inline told shim_scheduler_send(cluster_scheduler* scheduler, const char* executor,
-                                       const void* data, size_t size) {
+                                       const char* data, size_t size) {
   return tell(cluster_scheduler_send(scheduler, executor, slice_of(data, size)));
 }
 static inline told shim_scheduler_want_offers(cluster_scheduler* scheduler, int32_t wants) {
@@ -460,7 +462,7 @@ static inline told shim_executor_update(cluster_executor* executor,
                                         const cluster_task_status* status) {
   return tell(cluster_executor_update(executor, status));
 }
-static inline told shim_executor_send(cluster_executor* executor, const void* data, size_t size) {
+static inline told shim_executor_send(cluster_executor* executor, const char* data, size_t size) {
   return tell(cluster_executor_send(executor, slice_of(data, size)));
 }
 static inline told shim_executor_flush(cluster_executor* executor, uint64_t tag) {

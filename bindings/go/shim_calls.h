@@ -1,5 +1,4 @@
-// Calls between copies, in the form of shim.h. Bytes are passed as `const char*`: for a `void*`,
-// cgo refuses a slice of an array that lies in a struct with pointers.
+// The functions for calls between copies, in the form of shim.h.
 #pragma once
 
 #include "shim.h"

@@ -3,17 +3,17 @@
 
 #include "shim.h"
 
-static inline told shim_log_propose(cluster_log* log, const void* data, size_t size, asked how,
+static inline told shim_log_propose(cluster_log* log, const char* data, size_t size, asked how,
                                     uint64_t tag) {
   const cluster_call call = call_of(how);
   return tell(cluster_log_propose(log, slice_of(data, size), &call, tag));
 }
 // `data` holds all entries, one after the other.
-static inline told shim_log_send_gathered(cluster_log* log, int32_t proposes, const void* data,
+static inline told shim_log_send_gathered(cluster_log* log, int32_t proposes, const char* data,
                                           const size_t* sizes, size_t count, asked how,
                                           uint64_t tag) {
   cluster_slice* entries = (cluster_slice*)malloc(count * sizeof *entries);
-  const char* at = (const char*)data;
+  const char* at = data;
   for (size_t i = 0; i < count; at += sizes[i++]) entries[i] = slice_of(at, sizes[i]);
   const cluster_call call = call_of(how);
   const told result = tell(proposes ? cluster_log_propose_all(log, entries, count, &call, tag)
@@ -36,12 +36,12 @@ static inline told shim_log_replace_member(cluster_log* log, uint64_t from, uint
   return tell(cluster_log_replace_member(log, from, to, &call, tag));
 }
 static inline told shim_log_propose_once(cluster_log* log, const void* key, size_t key_size,
-                                         const void* data, size_t size, asked how, uint64_t tag) {
+                                         const char* data, size_t size, asked how, uint64_t tag) {
   const cluster_call call = call_of(how);
   return tell(
       cluster_log_propose_once(log, slice_of(key, key_size), slice_of(data, size), &call, tag));
 }
-static inline told shim_log_query(cluster_log* log, const void* data, size_t size, asked how,
+static inline told shim_log_query(cluster_log* log, const char* data, size_t size, asked how,
                                   uint64_t tag) {
   const cluster_call call = call_of(how);
   return tell(cluster_log_query(log, slice_of(data, size), &call, tag));
@@ -108,24 +108,24 @@ static inline told shim_log_client_open(cluster_runtime* runtime,
                                         cluster_log_client** out) {
   return tell(cluster_log_client_open(runtime, options, out));
 }
-static inline told shim_log_client_propose(cluster_log_client* client, const void* data,
+static inline told shim_log_client_propose(cluster_log_client* client, const char* data,
                                            size_t size, asked how, uint64_t tag) {
   const cluster_call call = call_of(how);
   return tell(cluster_log_client_propose(client, slice_of(data, size), &call, tag));
 }
 static inline told shim_log_client_propose_once(cluster_log_client* client, const void* key,
-                                                size_t key_size, const void* data, size_t size,
+                                                size_t key_size, const char* data, size_t size,
                                                 asked how, uint64_t tag) {
   const cluster_call call = call_of(how);
   return tell(cluster_log_client_propose_once(client, slice_of(key, key_size), slice_of(data, size),
                                               &call, tag));
 }
-static inline told shim_log_client_query(cluster_log_client* client, const void* data, size_t size,
+static inline told shim_log_client_query(cluster_log_client* client, const char* data, size_t size,
                                          asked how, uint64_t tag) {
   const cluster_call call = call_of(how);
   return tell(cluster_log_client_query(client, slice_of(data, size), &call, tag));
 }
-static inline told shim_log_client_append(cluster_log_client* client, const void* data, size_t size,
+static inline told shim_log_client_append(cluster_log_client* client, const char* data, size_t size,
                                           asked how, uint64_t tag) {
   const cluster_call call = call_of(how);
   return tell(cluster_log_client_append(client, slice_of(data, size), &call, tag));
@@ -142,15 +142,15 @@ static inline told shim_log_client_catch_up(cluster_log_client* client, asked ho
 
 // ---- States ----
 
-static inline told shim_state_write(cluster_state_writer* writer, const void* data, size_t size) {
+static inline told shim_state_write(cluster_state_writer* writer, const char* data, size_t size) {
   return tell(cluster_state_write(writer, slice_of(data, size)));
 }
-static inline told shim_state_read(cluster_state_reader* reader, void* to, size_t capacity,
+static inline told shim_state_read(cluster_state_reader* reader, char* to, size_t capacity,
                                    size_t* count) {
   return tell(cluster_state_read(reader, to, capacity, count));
 }
-static inline told shim_session_list_add(cluster_session_list* list, const void* key,
-                                         size_t key_size, const void* value, size_t size) {
+static inline told shim_session_list_add(cluster_session_list* list, const char* key,
+                                         size_t key_size, const char* value, size_t size) {
   return tell(cluster_session_list_add(list, slice_of(key, key_size), slice_of(value, size)));
 }
 
