@@ -28,8 +28,11 @@ void NodeLoop::run() {
   auto work = asio::make_work_guard(io_);
   while (!io_.stopped()) {
     bool is_all = run_due();
-    if (run_late() || !is_all || !queue_->is_empty()) continue;
-    io_.run_one();  // Blocks until something happens.
+    if (run_late() || !is_all) continue;
+    // Blocks until something happens. Each poll is a system call, so none is made while no callback
+    // waits.
+    while (queue_->is_empty() && !has_late() && io_.run_one() != 0) {
+    }
   }
   // Groups that were accepted must still be written, as they would be on the disk thread.
   while (run_late()) {
@@ -58,7 +61,8 @@ bool NodeLoop::run_due() {
       queue_->drain();  // Otherwise a flood of messages could delay the posts forever.
       return false;
     }
-    if (!queue_->drain() && handlers == 0) return true;
+    const bool was_idle = !queue_->drain() && handlers == 0;
+    if (has_late() ? was_idle : queue_->is_empty()) return true;
     if (has_late() && steady_now() - begin >= wait_max) return false;
   }
   return false;
