@@ -115,7 +115,7 @@ Result<void> FrameReader::feed(ByteView bytes, std::vector<Bytes>& payloads) {
     }
     bytes.remove_prefix(size);
   }
-  if (!bytes.empty()) partial_.assign(bytes);
+  if (auto rest = continue_partial(bytes, payloads); !rest) return std::move(rest).error();
   return {};
 }
 
@@ -183,6 +183,9 @@ Result<ByteView> FrameReader::continue_partial(ByteView bytes, std::vector<Bytes
   if (!header) return std::move(header).error();
   std::size_t whole = frame_header_size + header->size;
   std::size_t missing = std::min(whole - partial_.size(), bytes.size());
+  // Growing copies what has arrived, so a frame gets all its memory once an eighth is here.
+  if (partial_.capacity() < whole && partial_.size() + missing >= whole / 8)
+    partial_.reserve(whole);
   append_growing(partial_, bytes.substr(0, missing), whole);
   bytes.remove_prefix(missing);
   if (partial_.size() < whole) return bytes;

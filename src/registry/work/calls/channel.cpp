@@ -35,7 +35,7 @@ void Channel::send_first(const Frame& frame) {
 
 // Returns false if the frame has become the rest of its body.
 bool Channel::emit(Frame& frame) {
-  if (frame.data.size() <= frame_data_max) {
+  if (frame.kind == Frame::Kind::part || frame.data.size() <= frame_data_max) {
     send_first(frame);
     return true;
   }

@@ -6,8 +6,11 @@
 namespace cluster::work {
 namespace {
 
-// Each part counts for more than its size, so that tiny ones cannot fill the reader's memory.
-std::size_t cost_of_part(std::size_t size) { return size + 128; }
+// Each read wakes two threads, which costs as much as decrypting tens of KiB.
+constexpr std::size_t stream_part_max = stream_window / 4;
+
+// Tiny parts count for more than their size, so that they cannot fill the reader's memory.
+std::size_t cost_of_part(std::size_t size) { return std::max<std::size_t>(size, 256); }
 
 }  // namespace
 
@@ -62,7 +65,7 @@ void Streams::send(CallId call, Channel& channel) {
   if (closed_) return;
   while (!writes_.empty()) {
     Bytes& data = writes_.front().data;
-    const std::size_t size = std::min(data.size(), frame_data_max);
+    const std::size_t size = std::min(data.size(), stream_part_max);
     if (cost_of_part(size) > credit_) break;
     credit_ -= cost_of_part(size);
     channel.send({.kind = Frame::Kind::part, .call = call, .data = data.slice(0, size)});
