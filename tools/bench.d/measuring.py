@@ -86,6 +86,27 @@ def keys(setup: Setup) -> list[Record]:
     return [record | {"version": version} if record["bench"] == "etcd" else record for record in records]
 
 
+def calls(setup: Setup) -> list[Record]:
+    grpc = programs.grpc(setup.build)
+    if grpc is None:
+        raise Failure("gRPC is missing; install libgrpc++-dev")
+    version = subprocess.check_output(["pkg-config", "--modversion", "grpc++"], text=True).strip()
+    seconds, mib, repeats = (0.2, 8, 1) if setup.quick else (1, 1024, 5)
+    ours = [programs.path_of(setup.build, "calls_bench"), "DIR"]
+    runs: dict[tuple[object, ...], list[Record]] = {}
+    with tempfile.TemporaryDirectory() as folder:
+        certificate, key = Path(folder, "certificate.pem"), Path(folder, "key.pem")
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                        "-subj", "/CN=bench", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key,
+                        "-out", certificate], capture_output=True, check=True)
+        commands: list[list[object]] = [[*ours, "calls", seconds], [grpc, certificate, key, seconds],
+                                        [*ours, "inline", seconds], [*ours, "body", mib], [*ours, "plain", mib]]
+        for command in commands * repeats:
+            for record in setup.run(*command):
+                runs.setdefault((record["bench"], record.get("style"), record.get("callers")), []).append(record)
+    return [*map(median_figures, runs.values()), {"bench": "grpc", "version": version}]
+
+
 def allocator(setup: Setup) -> list[Record]:
     return setup.run(programs.path_of(setup.build, "allocator_bench"))
 
@@ -183,6 +204,7 @@ class Part:
 
 PARTS = {"log": Part("log_bench", log), "propose": Part("log_bench", propose, ("cluster_c",)),
          "state": Part("restart_bench", state), "copy": Part("copy_bench", copy), "keys": Part("registry_bench", keys),
+         "calls": Part("calls_bench", calls),
          "allocator": Part("allocator_bench", allocator), "launches": Part("cluster_program", launches),
          "arrays": Part("service_bench", arrays), "failover": Part("service_bench", failover),
          "growth": Part("shape_bench", growth), "shape": Part("shape_bench", shape),

@@ -2,6 +2,7 @@
 import dataclasses
 import json
 import statistics
+from collections.abc import Callable
 from pathlib import Path
 
 from figures import Pair, chart, comparison, number, table
@@ -119,6 +120,28 @@ def copy(records: list[Record]) -> Section:
 
 def keys(records: list[Record]) -> Section:
     return loads(records, ("registry", "etcd"), f"etcd {find(records, 'etcd', callers=1)['version']}", "key-value puts")
+
+
+def calls(records: list[Record]) -> Section:
+    def beside_grpc(label: str, key: str, best: Callable[..., float], callers: int, style: str,
+                    own: str = "cluster") -> Pair:
+        ours, *theirs = (find(records, name, callers=callers, style=style)[key]
+                         for name in (own, "grpc_queue", "grpc_callback"))
+        return label, ours, best(theirs)
+
+    small = [beside_grpc("calls per CPU second, 256 in flight", "ops_per_cpu_s", max, 256, "continuation"),
+             beside_grpc("p50 round trip, continuation (µs)", "p50_us", min, 1, "continuation"),
+             beside_grpc("p50 round trip, blocking caller (µs)", "p50_us", min, 1, "blocking")]
+    others = [beside_grpc("p50 round trip, continuation, with `deliver_on_node_thread` (µs)", "p50_us", min, 1,
+                          "continuation", "inline"),
+              beside_grpc("p99 round trip, continuation (µs)", "p99_us", min, 1, "continuation"),
+              beside_grpc("calls per second, 256 in flight", "ops_per_s", max, 256, "continuation")]
+    both = [find(records, "body"), find(records, "plain")]
+    body = [pair(f"a body of {both[0]['mib']:,} MiB (MiB/s)", both, "mib_per_s"), pair("its CPU time (s)", both, "cpu_s"),
+            *(pair(f"peak memory of the {end}'s process (MiB)", both, f"{end}_memory_mib") for end in ("sender", "receiver"))]
+    return Section(f"gRPC {find(records, 'grpc')['version']}", small, others, details=(
+        f"{comparison('plain TLS', body)}\n\nThree new copies answer their first call "
+        f"{number(find(records, 'start')['seconds'])} s after their start."))
 
 
 def allocator(records: list[Record]) -> Section:
@@ -286,8 +309,8 @@ def hardware(records: list[Record]) -> Section:
 
 
 SECTIONS = {section.__name__: section
-            for section in (log, propose, state, copy, keys, allocator, launches, arrays, failover, growth, shape,
-                            kubernetes, backups, migration, hardware, mixed, containers, dns)}
+            for section in (log, propose, state, copy, keys, calls, allocator, launches, arrays, failover, growth,
+                            shape, kubernetes, backups, migration, hardware, mixed, containers, dns)}
 
 
 def replace_region(text: str, name: str, content: str) -> str:

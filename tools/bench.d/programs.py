@@ -55,18 +55,26 @@ def peers(build: Path) -> Path:
     return program
 
 
-def libraft(build: Path) -> Path | None:
-    """Builds the native peer. Returns None if its libraries are not installed."""
-    flags = subprocess.run(["pkg-config", "--cflags", "--libs", "raft", "libuv"], capture_output=True, text=True,
-                           check=False)
+def native_peer(build: Path, name: str, packages: list[str], written_for: str) -> Path | None:
+    """Builds bench/NAME.cpp. Returns None if its libraries are not installed."""
+    flags = subprocess.run(["pkg-config", "--cflags", "--libs", *packages], capture_output=True, text=True, check=False)
     if flags.returncode != 0:
         return None
-    program = path_of(build, "libraft_bench")
-    sources = [f"bench/{name}.cpp" for name in ("libraft_bench", "log/measure", "log/processes")]
-    command = ["c++", "-std=c++23", "-O2", "-I.", "-o", str(program), *sources, *flags.stdout.split()]
+    program = path_of(build, name)
+    sources = [f"bench/{source}.cpp" for source in (name, "log/measure", "log/processes")]
+    command = ["c++", "-std=c++23", "-O2", "-DNDEBUG", "-Wno-cpp", "-I.", "-o", str(program), *sources,
+               *flags.stdout.split()]
     if subprocess.run(command, cwd=ROOT, check=False).returncode != 0:
-        raise Failure(f"cannot build {sources[0]}, which is written for libraft 0.15")
+        raise Failure(f"cannot build {sources[0]}, which is written for {written_for}")
     return program
+
+
+def libraft(build: Path) -> Path | None:
+    return native_peer(build, "libraft_bench", ["raft", "libuv"], "libraft 0.15")
+
+
+def grpc(build: Path) -> Path | None:
+    return native_peer(build, "grpc_bench", ["grpc++"], "gRPC 1.51")
 
 
 def etcd() -> Path:
