@@ -41,6 +41,7 @@ nav:
       - Proposals: concepts/proposals.md
       - Shards: concepts/shards.md
       - Key-value store: concepts/key-value-store.md
+      - Copies of a program: concepts/copies.md
       - Sharding work: concepts/sharding-work.md
       - Calls between copies: concepts/calls.md
       - Allocator: concepts/allocator.md

@@ -41,8 +41,8 @@ struct Enrollment {
   // joins theirs. A copy becomes a member while `MemberPolicy::voters` leaves room, and otherwise
   // only works. Members admit copies by the secret with which they were started.
   std::string secret{};
-  // The same for all copies, as in `Discovery::parse`. The lowest addresses found the cluster
-  // together, as many as there are voters; a shorter list is founded by all that it names.
+  // The same for all copies, as in `Discovery::parse`. A new cluster waits for a copy at each
+  // address, and those at the lowest ones become its voters.
   std::string peers{};
   std::string space{};  // The namespace of the copies that only work. The leader's value counts.
 

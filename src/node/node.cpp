@@ -73,15 +73,15 @@ Result<Work> Node::open_work(WorkOptions options) {
   runtime::run_on_node(impl_->outer, [&, &node = *impl_] {
     if (node.enrolled && options.space.empty()) options.space = node.enrolled->space();
     if (node.working) own_space = node.enrolled->space();
-    if (node.enrolled && !node.working && is_wildcard_host(address.host))
-      address = node.enrolled->advertised();
+    const Endpoint advertised = node.working    ? node.working->endpoint()
+                                : node.enrolled ? node.enrolled->advertised()
+                                                : Endpoint();
+    if (is_wildcard_host(address.host) && advertised != Endpoint()) address = advertised;
     if (!node.call_port) {
-      node.call_port = std::make_shared<work::CallPort>(
-          node.outer, node.working ? node.working->endpoint() : Endpoint());
+      node.call_port = std::make_shared<work::CallPort>(node.outer, advertised);
       if (node.is_closed || (node.working && node.failure)) node.call_port->close();
-      if (node.working) node.call_port->open(node.working->listener(), nullptr);
-      if (node.master)
-        node.call_port->open(replog::listener_of(node.master->log()), &node.master->log());
+      if (node.working) node.call_port->open(node.working->listener());
+      if (node.master) node.call_port->open(replog::listener_of(node.master->log()));
     }
     port = node.call_port;
   });

@@ -196,7 +196,7 @@ Result<void> Node::Impl::open_log(const LogOptions& log) {
   (*started)->on_failed([this](const Error& error) { fail(error); });
   runtime::run_on_node(outer, [&] {
     master = *std::move(started);
-    if (call_port) call_port->open(replog::listener_of(master->log()), &master->log());
+    if (call_port) call_port->open(replog::listener_of(master->log()));
     if (enrolled) enrolled->on_master(own_endpoint(master->endpoint()));
     if (options.gateway) {
       gateway::MasterParts parts = master->parts();

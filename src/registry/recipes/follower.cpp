@@ -45,7 +45,10 @@ void Follower::read(const KeyRange& range, Revision at) {
 void Follower::on_read(const KeyRange& range, Result<RangeResult> found) {
   if (is_over()) return;
   if (!found && may_follow_again(found.error()) && !hurries_) return read_again_later();
-  if (!found) return on_news_(std::move(found).error());
+  if (!found) {
+    coming_ = {};
+    return on_news_(std::move(found).error());
+  }
   for (KeyValue& one : found->keys) {
     coming_.events.push_back({.kind = KeyEvent::Kind::put, .now = std::move(one), .before = {}});
   }

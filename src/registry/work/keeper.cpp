@@ -10,6 +10,7 @@ namespace cluster::work {
 namespace {
 
 constexpr Duration retry_pause = std::chrono::milliseconds(50);
+constexpr Duration follow_pause = std::chrono::milliseconds(500);
 constexpr Duration leave_timeout = std::chrono::seconds(30);
 
 template <class T>
@@ -97,7 +98,11 @@ void Keeper::look() {
   if (is_over_) return;
   const Time now = host_.now();
   if (retry_at_ <= now) retry_at_ = time_never;
-  if (retry_at_ == time_never) join();
+  if (follow_at_ <= now) {
+    follow_at_ = time_never;
+    follower_->begin();
+  }
+  if (retry_at_ == time_never && view_problem_.empty()) join();
   follow_tables(now);
   end_drains(now);
   end_lost_leases(now);
@@ -116,6 +121,12 @@ void Keeper::on_news(Result<registry::Follower::News> news) {
   if (is_over_) return;
   if (news) {
     note(*news);
+  } else if (news.error().code == Errc::not_found || news.error().code == Errc::permission) {
+    // The namespace may yet be created, and a certificate renewed.
+    const std::lock_guard lock(mutex_);
+    if (std::exchange(view_problem_, news.error().context) != view_problem_)
+      logger_.warning("cannot read its rows", "why", news.error().message());
+    follow_at_ = host_.now() + follow_pause;
   } else {
     close(news.error());
   }
@@ -128,6 +139,7 @@ void Keeper::note(const registry::Follower::News& news) {
   {
     std::lock_guard lock(mutex_);
     if (news.is_whole) view_.clear();
+    view_problem_.clear();
     for (const KeyEvent& event : news.events) {
       if (event.kind == KeyEvent::Kind::put) {
         view_.put(event.now, logger_);
@@ -306,7 +318,7 @@ void Keeper::retry_soon() {
 }
 
 void Keeper::arm() {
-  Time next = retry_at_;
+  Time next = std::min(retry_at_, follow_at_);
   for (const auto& [kind, offer] : offers_) next = std::min(next, offer.holder.deadline());
   for (const Lost& lost : lost_) next = std::min(next, lost.until);
   for (const Drain& drain : drains_) next = std::min(next, drain.until);

@@ -151,8 +151,9 @@ class Keeper : public std::enable_shared_from_this<Keeper> {
   std::shared_ptr<registry::Follower> follower_;
 
   mutable std::mutex mutex_;
-  View view_;     // `view_` and `self_` are guarded, because other threads read them.
-  LeaseId self_;  // 0 while this copy is not a member.
+  View view_;                 // `view_` and `self_` are guarded, because other threads read them.
+  LeaseId self_;              // 0 while this copy is not a member.
+  std::string view_problem_;  // Says why the rows cannot be read; only `look` changes it.
   std::deque<Callback> inbox_;
   bool is_look_due_ = false;
   std::set<std::string> provided_;
@@ -178,6 +179,7 @@ class Keeper : public std::enable_shared_from_this<Keeper> {
   Writer own_writer_;
   Writer table_writer_;
   Time retry_at_ = time_never;
+  Time follow_at_ = time_never;
   Time armed_ = time_never;
   std::shared_ptr<std::unique_ptr<runtime::Alarm>> alarm_ =
       std::make_shared<std::unique_ptr<runtime::Alarm>>();

@@ -21,7 +21,10 @@ void Keeper::begin_calls() {
   roster.find_route = [weak, ended](const Target& target) -> Result<Route> {
     const auto self = weak.lock();
     if (!self) return ended;
-    return self->look_up([&](const View& view, LeaseId) { return route_to(view, target); });
+    return self->look_up([&](const View& view, LeaseId) -> Result<Route> {
+      if (!self->view_problem_.empty()) return Error{Errc::unreachable, self->view_problem_};
+      return route_to(view, target);
+    });
   };
   roster.present = [weak] {
     std::set<CopyId> copies;

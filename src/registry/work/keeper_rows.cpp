@@ -272,7 +272,8 @@ Contact Keeper::own_contact() const {
   if (!contact.copy || !registry_->is_member()) return contact;
   contact.node = registry_->log().self();
   for (const MemberInfo& member : registry_->log().members().members) {
-    if (member.id == contact.node) contact.endpoint = member.endpoint;
+    if (member.id == contact.node && contact.endpoint == Endpoint())
+      contact.endpoint = member.endpoint;
   }
   return contact;
 }
@@ -283,7 +284,9 @@ void Keeper::write_own_rows() {
   const Member* known = view_.member(self_);
   const Member row = own_row();
   if (!known || *known != row) batch.put(member_key(self_), encode(row), self_);
-  if (const Contact contact = known ? Contact() : own_contact(); contact != Contact())
+  const auto written = view_.contacts().find(self_);
+  if (const Contact contact = own_contact();
+      contact != (written != view_.contacts().end() ? written->second : Contact()))
     batch.put(contact_key(self_), encode(contact), self_);
   const KindView nothing{};
   for (auto& [name, offer] : offers_) {

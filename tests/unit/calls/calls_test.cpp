@@ -1,6 +1,7 @@
 // Calls between three simulated copies, one situation at a time.
 #include <array>
 #include <map>
+#include <stdexcept>
 #include <stop_token>
 #include <vector>
 
@@ -142,6 +143,14 @@ TEST_CASE_METHOD(ThreeCopies, "a handler's error arrives whole, as one of a call
   const Error error = check_error(op, Errc::conflict, Outcome::maybe);
   CHECK(error.context == "taken");
   CHECK(error.reason == reason);
+}
+
+TEST_CASE_METHOD(ThreeCopies, "a handler that throws at once fails only its call", "[calls]") {
+  REQUIRE(work(1).serve(
+      "throw", [](const IncomingCall&) -> Op<Bytes> { throw std::runtime_error("boom"); }));
+
+  CHECK(check_error(work().call("copy-1", "throw"), Errc::failed, Outcome::maybe).context ==
+        "boom");
 }
 
 TEST_CASE_METHOD(ThreeCopies, "a call that cannot start says why, and that it has not run",

@@ -206,6 +206,61 @@ TEST_CASE("a founder with a new disk replaces its member, and founds no second c
   CHECK(comes_true([&] { return program[0].node->status().voters == 3; }));
 }
 
+TEST_CASE("a copy that waits at a lost member's address locks nobody out", "[copies]") {
+  Program program;
+  program.start_together(4);
+  Registry& keys = program[3].node->registry();
+  value_of(keys.put("key", Bytes("kept")));
+  for (std::size_t i = 0; i < 3; ++i) program[i].stop();
+  std::stop_source stop;
+  std::vector<std::future<Result<void>>> waiting;
+  for (std::size_t i = 1; i < 3; ++i) {
+    program[i].options.directory += "-new";
+    program[i].options.enrollment.cancel = stop.get_token();
+    waiting.push_back(std::async(std::launch::async, &RealCopy::start, &program[i]));
+  }
+
+  Error last;
+  CHECK(comes_true([&] {
+    last = keys.get("key", {.call = {.timeout = 300ms}}).get().error();
+    return last.context.contains("has not joined a cluster");
+  }));
+
+  CHECK(last.code == Errc::no_leader);
+  stop.request_stop();
+}
+
+TEST_CASE("a copy that was away finds members that have all been replaced", "[copies]") {
+  Program program(1);
+  program.add().options.members.voters = 1;
+  value_of(program[0].start());
+  RealCopy& away = program.start_another();
+  away.stop();
+  program[0].stop();
+  program[0].options.members.voters = 2;
+  value_of(program[0].start());
+  RealCopy& successor = program.start_another();
+  REQUIRE(comes_true([&] { return successor.node->status().voters == 2; }));
+  program[0].work.reset();
+  value_of(program[0].node->leave());
+  program[0].stop();
+
+  away.options.enrollment.peers = to_string(successor.node->status().endpoint);
+  value_of(away.start());
+
+  CHECK(away.ask(successor) == successor.name);
+}
+
+TEST_CASE("a member refuses to listen where the others do not look for it", "[copies]") {
+  Program program(1);
+  program.start_together(1);
+  program[0].stop();
+  const std::string recorded = to_string(program[0].options.listen);
+  program[0].options.listen.port += 1;
+
+  CHECK_THAT(refusal_of(program[0]).context, Contains(recorded));
+}
+
 TEST_CASE("copies that disagree on the founders found nothing, and say why", "[copies]") {
   Program program(4);
   for (int i = 0; i < 3; ++i) program.add().options.enrollment.timeout = 3s;
@@ -214,6 +269,7 @@ TEST_CASE("copies that disagree on the founders found nothing, and say why", "[c
     program[2].options.enrollment.peers = program.peers.substr(program.peers.find(',') + 1);
     expected = "has other peers";
   }
+  SECTION("a listed copy is down") { expected = std::to_string(program.ports[3]); }
   SECTION("another secret") {
     program[2].options.enrollment.secret = make_secret().value();
     expected = "has another secret";
@@ -241,10 +297,12 @@ TEST_CASE("a copy that only works is confined to its space", "[copies]") {
   program.add().options.members.voters = 1;
   value_of(program[0].start());
   Registry& all = program[0].node->registry();
-  for (const char* space : {"shop", "other"}) value_of(all.set_namespace(space, {}));
-  program[0].stop();
-  value_of(program[0].start());
   RealCopy& worker = program.start_another();
+  CHECK(comes_true([&] {
+    const auto early = worker.work->call(program[0].name, "name", {}, {.timeout = 100ms}).get();
+    return !early && early.error().context.contains("no namespace");
+  }));
+  for (const char* space : {"shop", "other"}) value_of(all.set_namespace(space, {}));
   Registry& own = worker.node->registry();
 
   CHECK(worker.ask(program[0]) == program[0].name);
@@ -256,6 +314,8 @@ TEST_CASE("a copy that only works is confined to its space", "[copies]") {
   CHECK(own.set_namespace("shop", {}).get().error().code == Errc::permission);
   CHECK(own.list_leases().get().error().code == Errc::permission);
   CHECK(worker.node->client().job_api().list().get().error().code == Errc::permission);
+  CHECK(worker.node->client().authority_api().list_identities().get().error().code ==
+        Errc::permission);
   CHECK(worker.node->open_work({.space = "other"}).error().code == Errc::permission);
 
   RealCopy& invited = program.add();
@@ -320,6 +380,7 @@ TEST_CASE("a secret that could be guessed is refused, and not quoted", "[copies]
       GENERATE("", "hunter2", "a secret of your own, which is long enough",
                "0123456789abcdef0123456789abcdef", "passwordpasswordpasswordpassword1",
                "correct-horse-battery-staple-cluster", "MySuperSecretClusterPassword2024!",
+               "/run/secrets/kubernetes.io/cluster/CLUSTER_SECRET",
                "CHANGE_ME_TO_A_LONG_RANDOM_SECRET_VALUE", "qwertyuiopasdfghjklzxcvbnm1234567890",
                "00000000000000000000000000000000000000000000");
   Program program(1);
@@ -348,17 +409,19 @@ TEST_CASE("a registry with the TLS of a secret admits only its holders", "[copie
                                             .self = NodeId(1),
                                             .members = {{NodeId(1), address}}},
                                     .serve_clients = true}));
-  const auto put_with = [&](Runtime runtime, Duration timeout) {
+  const auto read_with = [&](Runtime runtime, Duration timeout) {
     return value_of(Registry::connect(runtime, {.members = {address}, .request_timeout = timeout}))
-        .put("key", Bytes("value"))
+        .get("key")
         .get();
   };
 
-  CHECK(put_with(runtime_with("\xef\xbb\xbf " + secret + "\r\n"), 40s));
-  const auto refused = put_with(runtime_with(program.secret), 2s);
+  CHECK(read_with(
+      runtime_with("\xef\xbb\xbf " + secret.substr(0, 20) + "\r\n" + secret.substr(20) + "\r\n"),
+      40s));
+  const auto refused = read_with(runtime_with(program.secret), 2s);
   REQUIRE_FALSE(refused);
   CHECK_THAT(refused.error().context, Contains("another secret"));
-  CHECK_FALSE(put_with(Runtime::threads({.security = Insecure{}}), 1s));
+  CHECK_FALSE(read_with(Runtime::threads({.security = Insecure{}}), 1s));
   CHECK_THAT(Node::open_with(own, {.directory = program.folder + "/node"}, {}).error().context,
              Contains("enrollment"));
 }

@@ -160,9 +160,9 @@ void Channel::on_message(SessionId session, Bytes bytes) {
 
 void Channel::on_close(SessionId session, const Error& why) {
   if (why.code == Errc::unsupported || why.code == Errc::permission) {
-    return push(
-        {session, Error{Errc::unreachable,
-                        why.context + ", so it is an agent, or a master of an earlier version"}});
+    return push({session, Error{Errc::unreachable,
+                                why.context + ", so it is an agent, a copy that is no member, or a "
+                                              "master of an earlier version"}});
   }
   // A master that has too many newcomers closes the session.
   push({session,

@@ -112,6 +112,11 @@ void Holder::add_master(const Endpoint& master) {
   wake();
 }
 
+void Holder::set_peers(std::vector<Endpoint> peers) {
+  const std::lock_guard lock(mutex_);
+  peers_ = std::move(peers);
+}
+
 void Holder::set_home(const Endpoint& master) {
   {
     const std::lock_guard lock(mutex_);
@@ -235,6 +240,7 @@ Result<void> Holder::exchange(Channel& channel, const Request& request, Time dea
   // The watches are spread over the masters.
   std::swap(masters.front(), masters[host.random_seed() % masters.size()]);
   if (const std::lock_guard lock(mutex_); home_) masters.insert(masters.begin(), *home_);
+  if (const std::lock_guard lock(mutex_); !problem_.empty()) masters.append_range(peers_);
   if (const auto own = parse_endpoint(known->endpoint)) masters.insert(masters.begin(), *own);
   const bool is_routine = request.verb == Verb::renew && known->trust.step != 0 &&
                           known->confirmed_step == known->trust.step && is_due();

@@ -61,6 +61,8 @@ class Holder final : public CertificateSource {
   void reload();  // Takes over what a later enrollment has stored.
 
   void add_master(const Endpoint&);
+  void set_peers(
+      std::vector<Endpoint>);  // Some may be masters. They are tried last, and not stored.
   // Watches at an agent's home master, so that the death of another costs no handshake.
   void set_home(const Endpoint&);
   // Sets a master's recorded address.
@@ -94,10 +96,11 @@ class Holder final : public CertificateSource {
   Runtime runtime_;
   std::shared_ptr<const SharedSecret> shared_secret_;
   std::mutex file_mutex_;
-  mutable std::mutex mutex_;  // Guards the next five, and is never held during IO.
+  mutable std::mutex mutex_;  // Guards the next six, and is never held during IO.
   std::shared_ptr<const HolderState> state_;
   std::string problem_;
   std::optional<Endpoint> home_;
+  std::vector<Endpoint> peers_;
   std::stop_source interruption_;
   bool is_stopping_ = false;
   std::atomic<bool> has_renewal_failed_ = false;

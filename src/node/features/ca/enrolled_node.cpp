@@ -164,6 +164,8 @@ Result<std::unique_ptr<NodeIdentity>> EnrolledNode::open(runtime::Host& host,
     holder->ask_if_revoked(known->masters(), absent_member_timeout);
   const IdentityInfo identity = holder->state()->identity;
   if (auto fits = check_kind(identity.kind, options); !fits) return std::move(fits).error();
+  if (identity.is_revoked && uses_secret(options.enrollment))
+    return revoked_copy_error(options.directory);
   if (identity.is_revoked) return pki::revocation_error(identity);
   complete_options(options, *holder);
   return std::unique_ptr<NodeIdentity>(
@@ -174,6 +176,8 @@ EnrolledNode::EnrolledNode(runtime::Host& host, std::shared_ptr<pki::Holder> hol
                            NodeOptions& options, Time deadline)
     : host_(host),
       holder_(std::move(holder)),
+      directory_(options.directory),
+      peers_(options.enrollment.peers),
       only_works_(work_space_of(*holder_).has_value()),
       space_(work_space_of(*holder_).value_or(options.enrollment.space)),
       founders_(uses_secret(options.enrollment) ? count_founders(options) : 0),
@@ -251,6 +255,8 @@ void EnrolledNode::watch(std::function<void(const Error&)> on_revoked,
 
 void EnrolledNode::check() {
   const auto state = holder_->state();
+  if (state->identity.is_revoked && founders_ != 0)
+    return on_revoked_(revoked_copy_error(directory_));
   if (state->identity.is_revoked) return on_revoked_(pki::revocation_error(state->identity));
   const Time now = host_.now();
   const std::string problem = holder_->problem();
@@ -285,15 +291,20 @@ void EnrolledNode::check_address() {
                                            holder_->state()->endpoint, "now", address);
 }
 
-// A member that seems absent may have recovered the cluster without this one.
+// A member that seems absent may have recovered the cluster without this one. If a copy that only
+// works reaches none, they may all have been replaced.
 void EnrolledNode::ask_absent_members() {
   if (is_asking_ || host_.now() < ask_at_) return;
   ask_at_ = host_.now() + absent_member_interval;
   if (asker_.joinable()) asker_.join();
   std::vector<Endpoint> absent = absent_members_();
-  if (absent.empty()) return;
+  const bool needs_peers = only_works_ && !peers_.empty() && !holder_->problem().empty();
+  if (absent.empty() && !needs_peers) return;
   is_asking_ = true;
-  asker_ = net::start_thread("cluster-absent", [this, members = std::move(absent)] {
+  asker_ = net::start_thread("cluster-absent", [this, needs_peers, members = std::move(absent)] {
+    if (needs_peers) {
+      if (auto found = Discovery::parse(peers_)->find()) holder_->set_peers(*std::move(found));
+    }
     holder_->ask_if_revoked(members, absent_member_interval, stop_.get_token());
     is_asking_ = false;
   });

@@ -54,6 +54,8 @@ class EnrolledNode final : public NodeIdentity {
 
   runtime::Host& host_;
   std::shared_ptr<pki::Holder> holder_;
+  const std::string directory_;
+  const std::string peers_;
   const bool only_works_;
   const std::string space_;
   const std::size_t founders_;  // 0 without a secret.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstring>
+#include <functional>
 #include <optional>
 #include <ranges>
 #include <string>
@@ -27,11 +29,15 @@ constexpr Duration peers_lifetime = std::chrono::seconds(1);
 // Members are usually at the lowest addresses. Later attempts try this many more for each second.
 constexpr std::size_t further_peers = 16;
 constexpr std::size_t asked_peers_max = 256;
+constexpr std::ptrdiff_t named_peers_max = 5;
 constexpr Duration waiting_report_delay = std::chrono::seconds(2);
 constexpr Duration waiting_report_interval = std::chrono::seconds(10);
 
 std::vector<Endpoint> sorted_peers(std::vector<Endpoint> all) {
-  std::ranges::sort(all);
+  // 10.0.0.9 comes before 10.0.0.10.
+  std::ranges::sort(all, [](const Endpoint& a, const Endpoint& b) {
+    return a.host == b.host ? a.port < b.port : ::strverscmp(a.host.c_str(), b.host.c_str()) < 0;
+  });
   all.erase(std::ranges::unique(all).begin(), all.end());
   return all;
 }
@@ -76,7 +82,8 @@ class Newcomer {
         return Error{Errc::cancelled, "the wait for the other copies was cancelled"};
       const Time now = host_.now();
       if (now >= deadline_)
-        return Error{Errc::timed_out, "this copy has found no cluster: " + explain(done.error())};
+        return Error{Errc::timed_out,
+                     "this copy has not joined a cluster: " + explain(done.error())};
       if (now >= report_at) {
         report_at = now + waiting_report_interval;
         host_.logger().with_part("node").info("waits for the other copies", "why",
@@ -169,20 +176,13 @@ class Newcomer {
     return waiting_.ask(others(peers), confirms, host_.now() + peers_answer_time, stop_);
   }
 
-  // All founders wait, and whoever else listens waits for the same ones.
+  // Every peer must wait for the same founders: one that is down may belong to a cluster.
   bool may_found() {
-    const auto waits = [](const Result<void>& answer) { return answer.has_value(); };
-    const auto is_harmless = [](const Result<void>& answer) {
-      return answer || answer.error().code == Errc::unreachable;
+    const auto all_wait = [this](std::size_t peers, bool confirms) {
+      return std::ranges::all_of(ask(peers, confirms), &Result<void>::has_value);
     };
-    if (!are_founders_kept_ || founders_.size() < founders_count_ ||
-        !std::ranges::all_of(ask(founders_.size(), false), waits))
-      return false;
-    const auto answers = ask(asked_peers_max, true);
-    if (const auto other = std::ranges::find_if_not(answers, is_harmless); other != answers.end())
-      obstacle_ = other->error().context;
-    return std::ranges::all_of(answers | std::views::take(founders_.size() - 1), waits) &&
-           std::ranges::all_of(answers, is_harmless);
+    return are_founders_kept_ && founders_.size() == founders_count_ &&
+           all_wait(founders_.size(), false) && all_wait(asked_peers_max, true);
   }
 
   Result<void> found() {
@@ -202,14 +202,15 @@ class Newcomer {
       add("`peers` has " + std::to_string(founders_.size()) + " of the " +
           std::to_string(founders_count_) + " addresses that found a cluster");
     }
-    for (const Result<void>& answer :
-         waiting_.ask(others(founders_.size()), false, host_.now() + newcomer_pause_max, stop_)) {
-      if (!answer) add(answer.error().context);
-    }
-    if (why.empty()) why = obstacle_;
+    const bool is_first = own_ == founders_.front();
+    const auto answers = waiting_.ask(others(is_first ? asked_peers_max : founders_.size()), false,
+                                      host_.now() + newcomer_pause_max, stop_);
+    auto problems = answers | std::views::filter(std::not_fn(&Result<void>::has_value));
+    for (const Result<void>& answer : problems | std::views::take(named_peers_max))
+      add(answer.error().context);
     if (!why.empty()) return why;
     return "the copy at " + to_string(founders_.front()) +
-           " does not found it; it must listen or advertise with this address";
+           " founds it when all `peers` wait, if it listens or advertises with that address";
   }
 
   runtime::Host& host_;
@@ -226,7 +227,6 @@ class Newcomer {
   std::vector<Endpoint> founders_;
   bool are_founders_kept_ = false;
   std::optional<Endpoint> own_;  // It is one of `founders_`.
-  std::string obstacle_;         // A peer that is no founder has prevented the founding.
 };
 
 }  // namespace
@@ -234,10 +234,12 @@ class Newcomer {
 Result<std::shared_ptr<const pki::SharedSecret>> open_shared_secret(const NodeOptions& options) {
   const Enrollment& how = options.enrollment;
   const auto wrong = [](std::string why) { return Error{Errc::invalid_argument, std::move(why)}; };
+  if (!how.token.empty())
+    return wrong("a token has its own addresses, and needs no `secret` or `peers`");
   auto keys = net::derive_keys(how.secret);
   if (!keys) return std::move(keys).error();
-  if (how.create || !how.token.empty() || !how.adopt.empty() || options.formation)
-    return wrong("an enrollment with a `secret` has no `create`, `token`, `adopt` or `formation`");
+  if (how.create || !how.adopt.empty() || options.formation)
+    return wrong("an enrollment with a `secret` has no `create`, `adopt` or `formation`");
   if (!options.is_member) return wrong("with a `secret`, the cluster decides `is_member`");
   if (how.peers.empty())
     return wrong("an enrollment with a `secret` needs the addresses of `peers`");
@@ -266,21 +268,33 @@ Result<void> enroll_by_secret(runtime::Host& host, const NodeOptions& options,
     const auto state = folder.load();
     if (!state) return state.error();
     const IdentityInfo& own = state->identity;
-    if (own.is_revoked) {
-      return Error{Errc::permission, "the copy in " + options.directory +
-                                         " was revoked, or has left its cluster; start it with an "
-                                         "empty directory to join as a new one"};
+    if (own.is_revoked) return revoked_copy_error(options.directory);
+    const auto recorded = parse_endpoint(state->endpoint);
+    const std::uint16_t port = options.listen.port;
+    if (recorded && port != 0 && port != recorded->port && options.enrollment.advertise.port == 0) {
+      return Error{
+          Errc::invalid_argument,
+          "the other copies reach the member in " + options.directory + " at " + state->endpoint +
+              ", so it must listen at that port; to move it, let it leave and start a new copy"};
     }
     // A member renews its own certificate.
     if (own.kind != IdentityKind::agent || own.expires_at > host.wall_now()) return {};
   } else if (replog::read_directory(options.directory)) {
-    return Error{Errc::invalid_argument, options.directory +
-                                             " has the data of a member without an identity: see "
-                                             "docs/concepts/copies.md, \"Existing clusters\""};
+    return Error{Errc::invalid_argument,
+                 options.directory +
+                     " has a member's data, but no identity. If its cluster runs, empty it. If the "
+                     "majority is lost, run `cluster recover --in-place` on a remaining member's "
+                     "own directory. Otherwise see docs/concepts/copies.md"};
   }
   const auto tls = net::tls_of(secret.keys);
   if (!tls) return tls.error();
   return Newcomer(host, options, secret, *tls, deadline).run(is_empty);
+}
+
+Error revoked_copy_error(const std::string& directory) {
+  return {Errc::permission, "the copy in " + directory +
+                                " was revoked, or has left its cluster; start it with an empty "
+                                "directory to join as a new one"};
 }
 
 Endpoint listen_address_of(const NodeOptions& options, const Endpoint& recorded) {

@@ -21,6 +21,8 @@ std::size_t count_founders(const NodeOptions&);
 Result<void> enroll_by_secret(runtime::Host&, const NodeOptions&, const pki::SharedSecret&,
                               Time deadline);
 
+Error revoked_copy_error(const std::string& directory);
+
 // Returns where a copy listens if its options leave the host or the port open. `recorded` is the
 // endpoint that the members know for it, if it is one of them.
 Endpoint listen_address_of(const NodeOptions&, const Endpoint& recorded);

@@ -36,7 +36,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   // Every method may be called from any thread.
   void begin(Roster);
   void end();
-  Contact contact() const;  // It has the copy, and the endpoint of a node that is no member.
+  Contact contact() const;  // It has the copy, and the port's endpoint.
   void on_routes();
 
   Result<void> serve(const std::string& name, CallHandler);

@@ -1,5 +1,6 @@
 // Runs the handlers of an `Exchange`. A call to an owner is checked twice: this copy must have the
 // piece before the handler runs, and still when it responds.
+#include <exception>
 #include <utility>
 
 #include "registry/work/calls/exchange.hpp"
@@ -9,6 +10,17 @@ namespace {
 
 Frame frame_of(Frame::Kind kind, const Error& why) {
   return {.kind = kind, .head = encode_failure(why)};
+}
+
+// A handler that is no coroutine throws at its caller, and must fail in the same way.
+Op<Bytes> run_handler(const CallHandler& handler, IncomingCall call) {
+  try {
+    return handler(std::move(call));
+  } catch (const std::exception& thrown) {
+    return Op<Bytes>::ready(Error{Errc::failed, thrown.what()});
+  } catch (...) {
+    return Op<Bytes>::ready(Error{Errc::failed, "an exception left the handler"});
+  }
 }
 
 }  // namespace
@@ -51,9 +63,10 @@ void Exchange::dispatch(const std::shared_ptr<IncomingCallState>& call) {
     });
   }
   // The continuation keeps the handler, whose captures a coroutine may still use.
-  (*handler)(IncomingCallState::handle(call)).then([call, handler](Result<Bytes> result) {
-    if (const auto self = call->exchange.lock()) self->respond(call, std::move(result));
-  });
+  run_handler(*handler, IncomingCallState::handle(call))
+      .then([call, handler](Result<Bytes> result) {
+        if (const auto self = call->exchange.lock()) self->respond(call, std::move(result));
+      });
 }
 
 void Exchange::respond(const std::shared_ptr<IncomingCallState>& call, Result<Bytes> result) {

@@ -1,6 +1,5 @@
 #include "registry/work/calls/port.hpp"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -13,10 +12,9 @@ constexpr ByteView welcome = "welcome";
 
 }  // namespace
 
-void CallPort::open(runtime::ListenerId listener, Log* log) {
+void CallPort::open(runtime::ListenerId listener) {
   if (is_closed_) return;
   listener_ = listener;
-  log_ = log;
   host_.transport().serve(listener, runtime::Lane::calls, this);
 }
 
@@ -27,7 +25,6 @@ void CallPort::close() {
     hang_up(session);
     if (end.user != nullptr) end.user->on_close(session, *refusal());
   }
-  log_ = nullptr;
   if (listener_)
     host_.transport().serve(std::exchange(listener_, {}), runtime::Lane::calls, nullptr);
 }
@@ -49,11 +46,7 @@ runtime::SessionId CallPort::dial(const Contact& contact, Hello hello, User& cal
     end.twin = SessionId(--last_local_);
     ends_[end.twin] = {.twin = session};
   } else {
-    // A member may have announced another address since it wrote its contact.
-    const auto all = log_ != nullptr ? log_->members() : cluster::Members();
-    const auto member = std::ranges::find(all.members, contact.node, &MemberInfo::id);
-    const Endpoint& endpoint = member != all.members.end() ? member->endpoint : contact.endpoint;
-    session = host_.transport().dial(endpoint, runtime::Lane::calls, *this, contact.node);
+    session = host_.transport().dial(contact.endpoint, runtime::Lane::calls, *this, contact.node);
   }
   const End& added = ends_[session] = std::move(end);
   if (added.twin) send(session, encode(added.hello));

@@ -8,7 +8,6 @@
 #include <string>
 #include <utility>
 
-#include "cluster/log.hpp"
 #include "registry/work/calls/frames.hpp"
 #include "runtime/host.hpp"
 #include "runtime/transport.hpp"
@@ -28,12 +27,12 @@ class CallPort final : private runtime::SessionHandler {
     virtual void on_close(SessionId, const Error& why) = 0;
   };
 
-  // `endpoint` is empty for a member.
+  // An empty `endpoint` means the one that the members know for this node.
   CallPort(runtime::Host& host, Endpoint endpoint) : host_(host), endpoint_(std::move(endpoint)) {}
 
   const Endpoint& endpoint() const { return endpoint_; }
-  void open(runtime::ListenerId, Log*);  // A member's log must live until `close`.
-  void close();                          // Ends all sessions, for good.
+  void open(runtime::ListenerId);
+  void close();  // Ends all sessions, for good.
 
   std::optional<Error> refusal() const;  // Has a value after `close`.
 
@@ -65,7 +64,6 @@ class CallPort final : private runtime::SessionHandler {
   runtime::Host& host_;
   const Endpoint endpoint_;
   runtime::ListenerId listener_;
-  Log* log_ = nullptr;
   bool is_closed_ = false;
   std::map<CopyId, Served> callees_;
   std::map<SessionId, End> ends_;

@@ -64,7 +64,13 @@ std::string problem_of_secret(std::string_view secret) {
   if (secret.size() > secret_size_max) return "the secret has more than 1,024 bytes";
   if (secret.size() < secret_size_min) return "the secret has fewer than 32 characters";
   if (secret.find_first_of(secret_blanks) != std::string_view::npos)
-    return "the secret has several words or lines";
+    return "the secret has several words";
+  // Base64 may begin with a slash too.
+  const bool has_folders =
+      secret.find_first_of("._-") != std::string_view::npos || std::ranges::count(secret, '/') > 4;
+  if (has_folders &&
+      (secret.starts_with('/') || secret.starts_with("./") || secret.starts_with("~/")))
+    return "the secret looks like the path of a file instead of its contents";
   return estimate_bits(secret) < secret_bits_min ? "the secret could be guessed" : "";
 }
 
@@ -85,6 +91,9 @@ Result<DerivedKeys> derive_keys(std::string_view secret) {
   if (secret.starts_with(byte_order_mark)) secret.remove_prefix(byte_order_mark.size());
   secret.remove_prefix(std::min(secret.find_first_not_of(secret_blanks), secret.size()));
   secret = secret.substr(0, secret.find_last_not_of(secret_blanks) + 1);
+  std::string one_line(secret);  // Long base64 is wrapped.
+  std::erase_if(one_line, [](char c) { return c == '\r' || c == '\n'; });
+  secret = one_line;
   if (const std::string problem = problem_of_secret(secret); !problem.empty()) {
     return Error{Errc::invalid_argument,
                  problem + "; make one with `openssl rand -base64 32`, and give it to all copies"};

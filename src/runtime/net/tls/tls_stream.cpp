@@ -18,6 +18,8 @@ namespace {
 constexpr std::size_t record_size_max = 16 * 1024;
 constexpr std::size_t batch_size = 256 * 1024;  // The amount to encrypt before it is sent.
 
+constexpr ByteView no_identity = "it has only a secret, and has not joined a cluster";
+
 // A list of one protocol for ALPN (RFC 7301), which begins with its length.
 constexpr unsigned char enrollment_protocol[] = "\016cluster-enroll";
 constexpr unsigned enrollment_protocol_size = sizeof enrollment_protocol - 1;
@@ -257,6 +259,8 @@ Error TlsStream::take_failure() {
   unsigned long code = ERR_peek_last_error();
   int reason = ERR_GET_LIB(code) == ERR_LIB_SSL ? ERR_GET_REASON(code) : 0;
   std::string words = take_openssl_error();
+  // A new copy waits at the address of a lost member. That says nothing about our own certificate.
+  if (refusal_ == no_identity) return Error{Errc::unreachable, refusal_};
   if (!refusal_.empty()) return Error{Errc::permission, refusal_};
   if (reason > SSL_AD_REASON_OFFSET && reason <= SSL_AD_REASON_OFFSET + 255) {
     return Error{Errc::permission, describe_alert(reason - SSL_AD_REASON_OFFSET)};
@@ -338,11 +342,11 @@ int TlsStream::on_verify(int is_good, X509_STORE_CTX* check) {
   X509* certificate = X509_STORE_CTX_get_current_cert(check);
   if (stream.is_enrollment_) return 1;
   if (is_good != 1) {
-    const bool has_other_secret =
-        shares_secret(*stream.context_, identity_of(X509_STORE_CTX_get0_cert(check)));
-    stream.refusal_ = has_other_secret
-                          ? "it has another secret"
-                          : describe_verification(X509_STORE_CTX_get_error(check), certificate);
+    const runtime::PeerIdentity shown = identity_of(X509_STORE_CTX_get0_cert(check));
+    stream.refusal_ = describe_verification(X509_STORE_CTX_get_error(check), certificate);
+    if (std::ranges::contains(shown.names, runtime::secret_holder_name))
+      stream.refusal_ =
+          shares_secret(*stream.context_, shown) ? "it has another secret" : no_identity;
     return 0;
   }
   if (X509_STORE_CTX_get_error_depth(check) > 0) return 1;

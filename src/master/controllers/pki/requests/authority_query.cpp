@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/model/caller.hpp"
 #include "master/authority/documents.hpp"
 #include "runtime/net/tls/certificates.hpp"
 #include "runtime/net/tls/signing.hpp"
@@ -26,6 +27,12 @@ wire::AdminBody authority_answer(const View& view, const wire::GetAuthority& que
                                  const registry::CallerRights& rights) {
   const auto authority = documents::authority.find(view.state);
   if (!authority) return wire::Failure{pki::no_authority()};
+  // Unlike a user, a machine has no rows of its own here, so its list would seem empty.
+  if (is_agent(rights.caller()) && !rights.allows_some(Right::view) &&
+      (query.wants_tokens || query.wants_identities))
+    return wire::Failure{
+        {Errc::permission,
+         "this node is no master, and may not list identities or join tokens; ask at a master"}};
   wire::AuthorityAnswer response;
   response.authority = authority_info(*authority);
   if (!query.wants_tokens && !query.wants_identities && !authority->trusts_two()) return response;
