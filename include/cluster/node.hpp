@@ -201,10 +201,10 @@ class Node {
   // another member takes over first, within a second at most. Returns when the directory can be
   // opened again. Open calls end with `closed`.
   void close();
-  // Leaves the cluster permanently: ends the agent's tasks, hands leadership over and removes this
-  // node from the members, or revokes a copy that only works. Then close the node; its directory is
-  // of no further use. After an error the node keeps running, and the call may be repeated. Fails
-  // with `invalid_argument` if the remaining members could not decide anything.
+  // Leaves the cluster for good: moves its shards, ends the agent's tasks, hands leadership over
+  // and removes this member, or revokes a copy that only works. Then close the node; its directory
+  // is of no further use. After an error the node keeps running, and the call may be repeated.
+  // Fails with `invalid_argument` if the remaining members could not decide anything.
   Op<void> leave(const LeaveOptions& options = {});
 
  private:

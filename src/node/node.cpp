@@ -93,7 +93,11 @@ Result<Work> Node::open_work(WorkOptions options) {
   if (address.host.empty() || is_wildcard_host(address.host))
     address.host = agentlib::system_hostname();
   if (options.member.empty()) options.member = to_string(address);
-  return WorkAccess::open(*impl_->registry, std::move(options), std::move(port));
+  auto work = WorkAccess::open(*impl_->registry, std::move(options), std::move(port));
+  if (work)
+    runtime::run_on_node(impl_->outer,
+                         [&] { impl_->works.push_back(WorkAccess::leave_of(*work)); });
+  return work;
 }
 
 WorkHandlers Node::run_as_tasks(std::function<TaskSpec(const Piece&)> task) {

@@ -520,6 +520,20 @@ void Node::Impl::leave(Promise<void> promise, Time deadline) {
         Errc::invalid_argument,
         "it is the only voter: nobody would remain who could decide; close it, and it stays"});
   }
+  // Shards and their calls move first. Those that cannot are told to stop, which is enough here.
+  if (!works.empty()) {
+    const Duration time = std::max<Duration>((deadline - outer.now()) / 2, Duration(1));
+    auto left = works.back()({.timeout = time});
+    works.pop_back();
+    return left.then([weak = weak_from_this(), deadline,
+                      promise = std::move(promise)](const Result<void>&) mutable {
+      const auto impl = weak.lock();
+      if (!impl) return;
+      impl->outer.post([impl, deadline, promise = std::move(promise)]() mutable {
+        impl->leave(std::move(promise), deadline);
+      });
+    });
+  }
   // The node's tasks must end while there is a master to receive their statuses.
   auto then =
       [weak = weak_from_this(), deadline,

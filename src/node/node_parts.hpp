@@ -86,7 +86,8 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   std::unique_ptr<node::WorkingCopy> working;  // Set instead of `master` in a copy that only works.
   std::shared_ptr<Agent> agent;
   std::shared_ptr<work::CallPort> call_port;  // The first `Node::open_work` makes it.
-  bool has_ended_tasks = false;               // Nobody needs the services here any more.
+  std::vector<std::function<Op<void>(const CallOptions&)>> works;  // Their `leave`s.
+  bool has_ended_tasks = false;  // Nobody needs the services here any more.
   std::unique_ptr<node::AdminSocket> socket;
   // These three are made by the first `Node::client`.
   std::shared_ptr<Client> client;

@@ -94,7 +94,9 @@ SeenDirectory read_node_directory(const std::string& path) {
 
 }  // namespace
 
-bool is_joined_directory(const std::string& path) { return has_file_at(path + "/node.conf"); }
+bool is_joined_directory(const std::string& path) {
+  return has_file_at(path + "/node.conf") || has_file_at(path + "/pki/identity.json");
+}
 
 void inspect_node_directory(const std::string& path, Evidence& seen) {
   const auto& node = seen.directories.emplace_back(read_node_directory(path)).node;

@@ -7,7 +7,7 @@
 
 namespace cluster::calls {
 
-// True if `cluster create` or `join` has set the directory up.
+// True if the directory has an identity of its cluster's own CA.
 bool is_joined_directory(const std::string& path);
 
 // Reads the directory, and asks its node if that runs. Blocks.

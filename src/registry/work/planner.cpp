@@ -257,6 +257,7 @@ class KindPlanner {
 
   void empty_leaving() {
     std::uint32_t stay = 0;
+    std::uint32_t too_new = 0;
     for (std::size_t i = 0; i < seats_.size(); ++i) {
       if (!seats_[i].is_leaving) continue;
       for (std::uint32_t piece : seats_[i].movable) {
@@ -265,8 +266,8 @@ class KindPlanner {
         if (budget_ <= 0 && !is_free) break;
         const std::uint32_t version = kind_.pieces[piece].version;
         const int to = best(nobody, version);
-        if (to == nobody && !open_.empty() && version <= newest_) {
-          ++stay;
+        if (to == nobody && !open_.empty()) {
+          ++(version > newest_ ? too_new : stay);
           continue;
         }
         move(static_cast<int>(i), piece, to);
@@ -274,6 +275,7 @@ class KindPlanner {
       }
     }
     if (stay > 0) wait(stay, "runs on a copy that leaves; " + why_no_room());
+    wait(too_new, "runs on a copy that leaves; all others have an older version");
   }
 
   // Among the members with one value of the attribute: the one to take a piece from, and the one to

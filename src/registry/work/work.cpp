@@ -145,6 +145,13 @@ Result<Work> WorkAccess::open(Registry& registry, WorkOptions options,
   return Work(std::move(keeper));
 }
 
+WorkAccess::Leave WorkAccess::leave_of(const Work& work) {
+  return [weak = std::weak_ptr(work.keeper_)](const CallOptions& options) {
+    const auto keeper = weak.lock();
+    return keeper ? keeper->leave(options) : Op<void>::ready({});
+  };
+}
+
 Work::Work(std::shared_ptr<WorkKeeper> keeper) : keeper_(std::move(keeper)) {}
 Work::Work(Work&&) noexcept = default;
 Work& Work::operator=(Work&& other) noexcept {

@@ -74,11 +74,17 @@ TEST_CASE_METHOD(VersionedCopies, "shards wait for their version, and say so", "
   CHECK(settles({4, 4, 4}));
 }
 
-TEST_CASE_METHOD(VersionedCopies, "the only copy of a version leaves without waiting", "[work]") {
+TEST_CASE_METHOD(VersionedCopies, "the only copy of a version leaves when there is another",
+                 "[work]") {
   restart_with(0, 2);
   REQUIRE(settles({4, 4, 4}));
 
-  CHECK(sim.wait(copy(0).work->leave(), 5s));
+  auto left = copy(0).work->leave({.timeout = 10min});
+
+  CHECK(settles({4, 4, 4}));
+  CHECK_FALSE(left.is_done());
+  restart_with(2, 2);
+  CHECK(sim.wait(std::move(left)));
 }
 
 TEST_CASE_METHOD(VersionedCopies, "the default lease outlasts a leader that is paused", "[work]") {

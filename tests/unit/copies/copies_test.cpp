@@ -24,7 +24,7 @@ bool comes_true(const std::function<bool()>& is_true) {
   const auto deadline = std::chrono::steady_clock::now() + 60s;
   while (!is_true()) {
     if (std::chrono::steady_clock::now() > deadline) return false;
-    std::this_thread::sleep_for(20ms);
+    std::this_thread::sleep_for(20ms);  // It polls.
   }
   return true;
 }
@@ -334,9 +334,17 @@ TEST_CASE("copies that leave are told so", "[copies]") {
   Program program;
   program.start_together(4);
 
+  std::atomic<int> stops = 0;
   for (const std::size_t index : {3U, 2U}) {
-    program[index].work.reset();
+    const auto stop = [&stops](const Piece& piece, StopReason why) {
+      stops += why == StopReason::lost ? 100 : 1;
+      piece.stopped();
+    };
+    const WorkKind shards = value_of(program[index].work->provide(
+        "shard", {.count = 1}, {.start = [](const Piece& piece) { piece.ready(); }, .stop = stop}));
+    REQUIRE(comes_true([&] { return shards.status().ready == 1 && shards.owner_of(0).is_self; }));
     value_of(program[index].node->leave());
+    CHECK(stops.exchange(0) == 1);
     CHECK(program[index].node->status().state == NodeState::closed);
     CHECK(program[index].failure == Errc::ok);
   }

@@ -34,6 +34,9 @@ struct Application {
     if (known != nullptr && known->token == applicant.token && is_renewable())
       return certify(*known, "");
     if (applicant.terms) return join_by_secret(*applicant.terms);
+    // Another member has greeted it with this secret, so the members are changing theirs.
+    if (applicant.request.founders > 0)
+      return Error{Errc::no_leader, "the leading member has another secret than one of the others"};
     const auto found = documents::join_tokens.find(state, id_of(applicant.token));
     if (!found || found->hash != applicant.token) {
       return token_refusal("is not known: it is wrong, was removed, or expired long ago");
