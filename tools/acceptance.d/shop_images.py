@@ -5,6 +5,7 @@ Like the official images, the servers start as root, change the owners of their 
 from __future__ import annotations
 
 import pathlib
+import platform
 import re
 import shutil
 import subprocess
@@ -55,7 +56,9 @@ def copy_programs(root: pathlib.Path, nginx: pathlib.Path) -> None:
         shutil.copy(source, root / "usr/bin" / name)
     programs = [*(root / "usr/bin").iterdir(), *(root / "usr/lib/postgresql/15/bin").iterdir(),
                 *(root / "usr/lib/python3.11/lib-dynload").glob("*.so")]
-    output = subprocess.run(["ldd", *map(str, programs)], capture_output=True, text=True, check=False).stdout
+    # The image's loader does not search the folder of a newer compiler, whose libraries this machine may prefer.
+    output = subprocess.run(["env", f"LD_LIBRARY_PATH=/lib/{platform.machine()}-linux-gnu", "ldd", *map(str, programs)],
+                            capture_output=True, text=True, check=False).stdout
     for library in set(re.findall(r"(?:=> |^\t)(/\S+)", output, re.MULTILINE)):
         target = root / library.lstrip("/")
         target.parent.mkdir(parents=True, exist_ok=True)
