@@ -73,9 +73,14 @@ Result<Work> Node::open_work(WorkOptions options) {
   runtime::run_on_node(impl_->outer, [&, &node = *impl_] {
     if (node.enrolled && options.space.empty()) options.space = node.enrolled->space();
     if (node.working) own_space = node.enrolled->space();
-    const Endpoint advertised = node.working    ? node.working->endpoint()
-                                : node.enrolled ? node.enrolled->advertised()
-                                                : Endpoint();
+    // A copy from a secret is reached where it listens, even if the members know an earlier
+    // address.
+    const Enrollment& how = node.options.enrollment;
+    const bool is_as_bound =
+        !how.secret.empty() && how.advertise == Endpoint() && !is_wildcard_host(address.host);
+    const Endpoint advertised = node.working || is_as_bound ? address
+                                : node.enrolled             ? node.enrolled->advertised()
+                                                            : Endpoint();
     if (is_wildcard_host(address.host) && advertised != Endpoint()) address = advertised;
     if (!node.call_port) {
       node.call_port = std::make_shared<work::CallPort>(node.outer, advertised);

@@ -2,13 +2,14 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 import threading
 from dataclasses import dataclass
 from types import TracebackType
 from typing import (TYPE_CHECKING, Any, Awaitable, Callable, Coroutine, Mapping, NamedTuple,
                     TypedDict, TypeVar, Unpack, overload)
 
-from pylibcluster._errors import Closed, ClusterError, InvalidArgument
+from pylibcluster._errors import Closed, ClusterError, InvalidArgument, TimedOut
 from pylibcluster._handlers import Handler, Server
 from pylibcluster._library import Arguments, bytes_of, c_message, c_string, check, ffi, lib, text
 from pylibcluster._options import check_options
@@ -424,6 +425,8 @@ class Work(Part):
         A coroutine runs as a task, which is cancelled when nobody waits for its response. A plain
         function runs on one of `threads_max` threads, and learns of that from `call.wait`.
         """
+        if not isinstance(name, str):
+            raise TypeError('a handler needs a name, as in `@work.serve("resize")`')
         if handler is None:
             return lambda function: self.serve(name, function, threads_max=threads_max)
         server = Server(self, name, handler, threads_max)
@@ -502,7 +505,9 @@ class Work(Part):
                         trace: TracebackType | None) -> None:
         try:
             await self.leave()
+        except TimedOut as problem:
+            logging.getLogger(__name__).warning("closes although no copy has taken its work over: %s", problem)
         except ClusterError:
-            pass  # No copy could take over. This one closes nevertheless.
+            pass  # The registry is gone, and this copy's lease ends by itself.
         finally:
             await self.close()

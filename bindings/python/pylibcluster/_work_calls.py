@@ -7,6 +7,7 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Any, Self
 
 from pylibcluster._connection import milliseconds
+from pylibcluster._errors import TimedOut
 from pylibcluster._library import Arguments, bytes_of, check, ffi, lib
 from pylibcluster._runtime import Event
 
@@ -20,8 +21,12 @@ def slice_of(body: Body) -> tuple[Any, int]:
     """Returns a cluster_slice. It copies only a buffer that is not contiguous."""
     if isinstance(body, str):
         body = body.encode(errors="surrogateescape")
-    elif type(body) is not bytes and not memoryview(body).c_contiguous:
-        body = bytes_of(body)
+    elif type(body) is not bytes:
+        try:
+            is_contiguous = memoryview(body).c_contiguous
+        except TypeError:
+            raise TypeError(f"a body or a response is bytes or a text, not {type(body).__name__}") from None
+        body = body if is_contiguous else bytes_of(body)
     raw = ffi.from_buffer(body)
     return raw, len(raw)
 
@@ -62,6 +67,8 @@ class Target:
         return OutgoingCall(self._work, out[0])
 
     def _filled(self, handler: str, data: tuple[Any, int], timeout: float | None) -> Any:
+        if timeout is not None and timeout <= 0:
+            raise TimedOut("the time of the call was over before it began", name="timed out")
         self._request.body = data
         self._request.handler = self._arguments.chars(handler)
         self._request.timeout_ms = milliseconds(timeout)

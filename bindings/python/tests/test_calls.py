@@ -40,6 +40,24 @@ async def hold(piece):
     await asyncio.Event().wait()
 
 
+def test_mistakes_are_refused_before_anything_runs(with_copies):
+    async def body(ann, bob):
+        runs = []
+        bob.serve("note", runs.append)
+        with pytest.raises(TypeError, match="needs a name"):
+            bob.serve(hold)
+        with pytest.raises(TypeError, match="bytes or a text, not dict"):
+            await ann.call("bob", "note", {})
+        for timeout in 0, -1:
+            with pytest.raises(cluster.TimedOut) as caught:
+                await ann.call("bob", "note", timeout=timeout)
+            assert not caught.value.may_have_been_applied
+        await ann.call("bob", "note")
+        assert len(runs) == 1
+
+    with_copies(body)
+
+
 def test_coroutines_and_plain_functions_answer_by_name_and_by_key(with_copies):
     async def body(ann, bob):
         @bob.serve("describe")

@@ -270,8 +270,9 @@ void Keeper::give_up_leaving(std::uint64_t number, Errc why) {
   departures_.erase(found);
   has_given_up_ = true;
   stop_all(StopReason::leaving);
-  promise.complete(Error{why, "others had no room for what runs here, or it did not stop in time",
-                         Outcome::maybe});
+  promise.complete(Error{
+      why, "others had no room for what runs here or an older version, or it did not stop in time",
+      Outcome::maybe});
   soon([] {});
 }
 

@@ -251,6 +251,17 @@ TEST_CASE("a copy that was away finds members that have all been replaced", "[co
   CHECK(away.ask(successor) == successor.name);
 }
 
+TEST_CASE("calls reach a member that listens at another host", "[copies]") {
+  Program program;
+  program.start_together(3);
+  program[2].stop();
+  program[2].options.listen.host = "127.0.0.2";
+
+  value_of(program[2].start());
+
+  CHECK(program[0].ask(program[2]) == program[2].name);
+}
+
 TEST_CASE("a member refuses to listen where the others do not look for it", "[copies]") {
   Program program(1);
   program.start_together(1);
