@@ -107,7 +107,9 @@ class Site:
         assert machine.node is not None
         os.killpg(machine.node.pid, signal.SIGKILL)
         machine.node.wait()
-        until(lambda: machine.attempt("pgrep -x -r R,S,D cluster").returncode != 0, PATIENCE, "the node has ended")
+        # A process counts as dead before its last thread has ended, which frees the lock.
+        holds_lock = 'grep ":$(stat -c %i /var/lib/cluster/node/node.lock) " /proc/locks'
+        until(lambda: machine.attempt(holds_lock).returncode == 1, PATIENCE, "the node has ended")
         machine.start("cluster node", last_words="")
         until(lambda: machine.attempt("cluster status").returncode == 0 and any(
             one["hostname"] == machine.name and one["state"] == "registered" for one in self.laptop.query("agents")),

@@ -84,7 +84,8 @@ TEST_CASE_METHOD(VersionedCopies, "the only copy of a version leaves when there 
   CHECK(settles({4, 4, 4}));
   CHECK_FALSE(left.is_done());
   restart_with(2, 2);
-  CHECK(sim.wait(std::move(left)));
+  const auto ended = sim.wait(std::move(left));
+  CHECK(ended);
 }
 
 TEST_CASE_METHOD(VersionedCopies, "the default lease outlasts a leader that is paused", "[work]") {
