@@ -47,7 +47,8 @@ class LastRelease(unittest.TestCase):
         cls.work = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="cluster-release-")))
         cls.release = cls.work / "release"
         run("git", "-C", ROOT, "archive", "--output", cls.work / "release.tar", commit, "README.md", "docs", "examples",
-            "bindings/go/examples", "bindings/python/examples", "bindings/python/tests", "tests/examples", "tests/system")
+            "bindings/go/examples", "bindings/python/examples", "bindings/python/tests", "tests/examples", "tests/system",
+            "tools/demo.d")
         shutil.unpack_archive(cls.work / "release.tar", cls.release)
         for step in tomllib.loads((HERE / "upgrade_steps.toml").read_text()).get("step", []):
             cls.upgrade(step)
