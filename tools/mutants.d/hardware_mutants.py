@@ -24,5 +24,5 @@ MUTANTS = [
     ("hardware: an agent does not report its disk", "src/agentlib/core.cpp",
      "if (disk_fault_) all.push_back(*disk_fault_);", "", (), TASKS),
     ("hardware: staging tasks wait for a hung disk", "src/master/parts/agents_disks.cpp",
-     "if (fault == nullptr) return;", "if (fault == nullptr || link.reconciled) return;", (), TASKS),
+     "if (fault == nullptr) {", "if (fault == nullptr || link.reconciled) {", (), TASKS),
 ]
