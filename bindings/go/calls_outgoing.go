@@ -42,7 +42,7 @@ func (k *WorkKind) OpenCall(ctx context.Context, key, handler string, body []byt
 
 // copyRequest holds the arguments of a call.
 type copyRequest struct {
-	name    string // Of a member, or of a kind.
+	name    string // It names a member or a kind.
 	isKind  bool
 	key     string
 	handler string

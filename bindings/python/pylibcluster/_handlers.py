@@ -157,7 +157,7 @@ class Server:
         if failure is None:
             return
         self._fail(number, failure)
-        if not isinstance(failure, ClusterError):  # Those are responses, and not mistakes.
+        if not isinstance(failure, ClusterError):  # A ClusterError is a response, not a mistake.
             self._work._runtime._loop.call_exception_handler(
                 {"message": f"the handler \"{self._name}\" failed", "exception": failure})
 

@@ -62,8 +62,8 @@ std::array<char, frame_header_size> encode_frame_header(ByteView payload,
                                                         FrameKind kind = FrameKind::whole);
 
 // Splits a stream into payloads, whatever pieces it arrives in. Holds at most one incomplete frame
-// and the parts of one message. It allocates memory only for data that has arrived, whatever the
-// headers announce.
+// and the parts of one message. It allocates memory in proportion to the data that has arrived,
+// whatever the headers announce.
 class FrameReader {
  public:
   explicit FrameReader(std::size_t payload_size_max) : payload_size_max_(payload_size_max) {}

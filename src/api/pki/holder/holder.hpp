@@ -61,8 +61,8 @@ class Holder final : public CertificateSource {
   void reload();  // Takes over what a later enrollment has stored.
 
   void add_master(const Endpoint&);
-  void set_peers(
-      std::vector<Endpoint>);  // Some may be masters. They are tried last, and not stored.
+  // Some peers may be masters. They are tried last, and not stored.
+  void set_peers(std::vector<Endpoint>);
   // Watches at an agent's home master, so that the death of another costs no handshake.
   void set_home(const Endpoint&);
   // Sets a master's recorded address.

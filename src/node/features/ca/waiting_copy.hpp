@@ -57,7 +57,8 @@ class WaitingCopy final : private runtime::SessionHandler {
   Time kept_until_{};
   bool has_confirmed_ = false;
   bool confirms_ = false;
-  std::map<SessionId, std::optional<Result<void>>> answers_;  // Of the sessions that it has dialed.
+  // Each dialed session has an entry, which is empty until its answer arrives.
+  std::map<SessionId, std::optional<Result<void>>> answers_;
 };
 
 }  // namespace cluster::node
