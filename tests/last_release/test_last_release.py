@@ -112,7 +112,7 @@ class LastRelease(unittest.TestCase):
         package = self.release / "bindings/python"
         shutil.copytree(ROOT / "bindings/python", package, dirs_exist_ok=True,
                         ignore=shutil.ignore_patterns("examples", "tests"))
-        for name in ("include", "tools"):
+        for name in ("include", "tools/bindings", "tools/bindings.d"):
             (self.release / name).symlink_to(ROOT / name)
         run("/usr/bin/python3", ROOT / "tests/bindings/run_python.py", self.release, self.work, LIBRARY,
             PROGRAMS / "cluster-supervisor", "-k", "example")
