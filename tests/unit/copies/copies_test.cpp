@@ -83,6 +83,7 @@ struct Program {
         .listen = {"127.0.0.1", index < ports.size() ? ports[index] : std::uint16_t{0}},
         .opens_socket = false,
         .enrollment = {.secret = secret, .peers = peers, .space = space, .timeout = 120s}};
+    copy.options.log.election_timeout = election_timeout;
     return copy;
   }
   void start_together(std::size_t count) {
@@ -103,6 +104,7 @@ struct Program {
   std::string folder = std::filesystem::temp_directory_path() / "cluster-copies-XXXXXX";
   std::string secret = make_secret().value();
   std::string space;
+  Duration election_timeout = NodeOptions().log.election_timeout;
   std::vector<std::uint16_t> ports;
   std::string peers;
   std::list<RealCopy> copies;
@@ -168,21 +170,29 @@ TEST_CASE("a revoked copy that ignores its revocation is locked out", "[copies]"
   CHECK(comes_true([&] { return !keys.get("key").get(); }));
 }
 
-TEST_CASE("one copy founds a cluster alone, and the next two get votes", "[copies]") {
-  Program program(1);
-  program.start_together(1);
+TEST_CASE("unlisted copies get no majority, so a wiped list leaves no second cluster running",
+          "[copies]") {
+  const auto [listed, voters] = GENERATE(std::pair(1U, 1U), std::pair(2U, 3U));
+  Program program(listed);
+  program.start_together(listed);
   value_of(program[0].node->registry().put("key", Bytes("first")));
 
-  program.start_together(4);
+  program.start_together(5 - listed);
 
-  CHECK(comes_true([&] { return program[0].node->status().voters == 3; }));
-  CHECK(std::ranges::count_if(program.copies, &RealCopy::has_keys) == 3);
+  CHECK(comes_true([&] { return program[0].node->status().voters == voters; }));
+  CHECK(std::ranges::count_if(program.copies, &RealCopy::has_keys) == voters);
   for (RealCopy& copy : program.copies) {
     copy.stop();
     value_of(copy.start());
     CHECK(value_of(copy.node->registry().get("key", {.call = {.timeout = 40s}}))->value.view() ==
           "first");
   }
+  for (std::size_t i = 0; i < listed; ++i) {
+    program[i].stop();
+    std::filesystem::remove_all(program[i].options.directory);
+  }
+  for (std::size_t i = listed; i < 5; ++i)
+    CHECK_FALSE(program[i].node->registry().put("key", {}, {.call = {.timeout = 1s}}).get());
 }
 
 TEST_CASE("a founder with a new disk replaces its member, and founds no second cluster",
@@ -232,11 +242,13 @@ TEST_CASE("a copy that waits at a lost member's address locks nobody out", "[cop
 
 TEST_CASE("a copy that was away finds members that have all been replaced", "[copies]") {
   Program program(1);
-  program.add().options.members.voters = 1;
-  value_of(program[0].start());
+  program.start_together(1);
   RealCopy& away = program.start_another();
   away.stop();
   program[0].stop();
+  program.ports = {program.ports[0], 0, free_port()};
+  program.peers += ",127.0.0.1:" + std::to_string(program.ports[2]);
+  program[0].options.enrollment.peers = program.peers;
   program[0].options.members.voters = 2;
   value_of(program[0].start());
   RealCopy& successor = program.start_another();
@@ -382,12 +394,10 @@ TEST_CASE("a cluster that has shrunk to one voter restarts, and gives votes to a
 }
 
 TEST_CASE("a member that is revoked before it hears of its removal has left", "[copies]") {
-  Program program(1);
-  for (int i = 0; i < 2; ++i) {
-    program.add().options.log.election_timeout = 3s;
-    value_of(program.copies.back().start());
-    value_of(program.copies.back().node->wait_until_serving());
-  }
+  Program program(2);
+  program.election_timeout = 3s;
+  program.start_together(2);
+  for (RealCopy& copy : program.copies) value_of(copy.node->wait_until_serving());
 
   value_of(program[1].node->leave({.timeout = 20s}));
 

@@ -247,8 +247,9 @@ Result<std::shared_ptr<const pki::SharedSecret>> open_shared_secret(const NodeOp
     return wrong("`peers`: " + peers.error().context);
   if (!runtime::is_work_space(how.space)) return wrong(runtime::work_space_rule);
   if (options.members.voters == 0) return wrong("a cluster needs at least one voter");
-  return std::make_shared<const pki::SharedSecret>(*std::move(keys), options.members.voters,
-                                                   how.space);
+  // Empty copies at all listed addresses found a cluster, so the others must not be a majority.
+  const std::size_t voters = std::min(options.members.voters, 2 * count_founders(options) - 1);
+  return std::make_shared<const pki::SharedSecret>(*std::move(keys), voters, how.space);
 }
 
 std::size_t count_founders(const NodeOptions& options) {
