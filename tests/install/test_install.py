@@ -116,10 +116,7 @@ class Installed(unittest.TestCase):
         self.assertEqual("hello from Go\n", run(scratch("outside_go", "example"), scratch("member"), address,
                                                 env=environment))
         run(GO, "build", cwd=scratch("outside_go", "deploy"), env=environment)
-        # A program that is not linked with CMake finds the supervisor in the prefix in which it is installed itself.
-        os.makedirs(os.path.join(self.prefix, "sbin"), exist_ok=True)
-        program = shutil.copy(scratch("outside_go", "deploy", "deploy"), os.path.join(self.prefix, "sbin"))
-        self.check_deploys(program, "LD_LIBRARY_PATH=" + environment["LD_LIBRARY_PATH"])
+        self.check_deploys(scratch("outside_go", "deploy", "deploy"), "LD_LIBRARY_PATH=" + environment["LD_LIBRARY_PATH"])
 
     def test_the_installed_program_runs_a_task_with_the_installed_supervisor(self):
         program = os.path.join(self.prefix, "bin", "cluster")

@@ -17,13 +17,17 @@ namespace cluster {
 
 namespace {
 
-// Returns the loader's folders for this code and for the program. A program that is linked with
-// CMake has the supervisor's folder among them, in a build tree and under any prefix.
+// Returns the supervisor's folder in the installation of this shared library, and the loader's
+// folders. A program that is linked with CMake has the supervisor's among those, also in a build
+// tree.
 std::vector<std::filesystem::path> library_folders() {
   Dl_info own{};
   void* module = nullptr;
   ::dladdr1(reinterpret_cast<void*>(&library_folders), &own, &module, RTLD_DL_LINKMAP);
   std::vector<std::filesystem::path> folders;
+  if (own.dli_fname != nullptr)
+    folders.push_back(std::filesystem::path(own.dli_fname).parent_path() /
+                      CLUSTER_LIBEXEC_FROM_LIB);
   for (void* handle : {module, ::dlopen(nullptr, RTLD_LAZY)}) {
     Dl_serinfo sizes{};
     if (handle == nullptr || ::dlinfo(handle, RTLD_DI_SERINFOSIZE, &sizes) != 0) continue;
