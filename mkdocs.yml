@@ -44,6 +44,7 @@ nav:
       - Copies of a program: concepts/copies.md
       - Sharding work: concepts/sharding-work.md
       - Calls between copies: concepts/calls.md
+      - Functions and actors: concepts/functions.md
       - Allocator: concepts/allocator.md
       - Membership: concepts/membership.md
       - Priorities, labels and addresses: concepts/members.md

@@ -10,6 +10,7 @@
 // grpc_bench.
 #include <unistd.h>
 
+#include <array>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -19,10 +20,10 @@
 
 #include "bench/calls/body.hpp"
 #include "bench/calls/call_load.hpp"
+#include "bench/calls/copies.hpp"
 #include "bench/log/processes.hpp"
 #include "bench/run_directory.hpp"
 #include "cluster/node.hpp"
-#include "cluster/secret.hpp"
 
 namespace bench {
 namespace {
@@ -31,7 +32,6 @@ using cluster::Bytes;
 using cluster::IncomingCall;
 using cluster::Op;
 using cluster::Work;
-using WaitForEnd = std::function<void()>;
 
 Op<Bytes> echo(IncomingCall call) { co_return call.body(); }
 
@@ -53,35 +53,19 @@ std::string text_of(Op<Bytes> call) { return std::string(call.get().value().view
 // and the time since the first of the copies was started.
 void with_copies(const std::string& directory, bool is_inline,
                  const std::function<void(Work&, pid_t callee, double start_s)>& measure) {
-  const auto ports = free_ports(3);
-  cluster::Enrollment enrollment{.secret = cluster::make_secret().value()};
-  for (const std::uint16_t port : ports)
-    enrollment.peers += (port == ports[0] ? "127.0.0.1:" : ",127.0.0.1:") + std::to_string(port);
-  const auto run_copy = [&](const std::string& name, std::uint16_t port,
-                            const std::function<void(Work&)>& use) {
-    auto runtime = cluster::Runtime::threads({.deliver_on_node_thread = is_inline});
-    const cluster::NodeOptions options{.directory = directory + "/" + name,
-                                       .listen = {"127.0.0.1", port},
-                                       .enrollment = enrollment};
-    auto node = cluster::Node::open_with(runtime, options, {cluster::NodeFeature::ca()}).value();
-    Work work = node.open_work({.member = name}).value();
-    work.serve("echo", echo).value();
-    work.serve("count", count_bytes).value();
-    work.serve("memory", tell_memory).value();
-    use(work);
-  };
   const auto begin = Clock::now();
-  const Child voter(
-      [&](const WaitForEnd& wait) { run_copy("voter", ports[0], [&](Work&) { wait(); }); });
-  const Child callee(
-      [&](const WaitForEnd& wait) { run_copy("callee", ports[1], [&](Work&) { wait(); }); });
-  Child caller([&](const WaitForEnd&) {
-    run_copy("caller", ports[2], [&](Work& work) {
-      work.call("callee", "echo").get().value();
-      measure(work, callee.id(), micros(Clock::now() - begin) / 1e6);
-    });
-  });
-  if (!caller.wait(600)) throw std::runtime_error("the calling copy has failed");
+  run_three_copies(
+      directory, {.deliver_on_node_thread = is_inline},
+      [&](cluster::Node& node, const CopyPlace& place) {
+        Work work = node.open_work({.member = std::array{"voter", "callee", "caller"}[place.index]})
+                        .value();
+        work.serve("echo", echo).value();
+        work.serve("count", count_bytes).value();
+        work.serve("memory", tell_memory).value();
+        if (place.index < 2) return place.wait_for_end();
+        work.call("callee", "echo").get().value();
+        measure(work, place.earlier[1], micros(Clock::now() - begin) / 1e6);
+      });
 }
 
 bool is_echo(const cluster::Result<Bytes>& response) {

@@ -10,6 +10,7 @@
 #include "node/node_parts.hpp"
 #include "node/piece_tasks.hpp"
 #include "registry/work/instance.hpp"
+#include "registry/work/keeper.hpp"
 #include "replog/open.hpp"
 
 namespace cluster {
@@ -83,7 +84,8 @@ Result<Work> Node::open_work(WorkOptions options) {
                                                             : Endpoint();
     if (is_wildcard_host(address.host) && advertised != Endpoint()) address = advertised;
     if (!node.call_port) {
-      node.call_port = std::make_shared<work::CallPort>(node.outer, advertised);
+      node.call_port =
+          std::make_shared<work::CallPort>(node.outer, advertised, node.options.directory);
       if (node.is_closed || (node.working && node.failure)) node.call_port->close();
       if (node.working) node.call_port->open(node.working->listener());
       if (node.master) node.call_port->open(replog::listener_of(node.master->log()));
@@ -99,9 +101,11 @@ Result<Work> Node::open_work(WorkOptions options) {
     address.host = agentlib::system_hostname();
   if (options.member.empty()) options.member = to_string(address);
   auto work = WorkAccess::open(*impl_->registry, std::move(options), std::move(port));
-  if (work)
-    runtime::run_on_node(impl_->outer,
-                         [&] { impl_->works.push_back(WorkAccess::leave_of(*work)); });
+  if (!work) return work;
+  runtime::run_on_node(impl_->outer, [&] {
+    std::erase_if(impl_->participants, std::mem_fn(&node::Participant::has_ended));
+    impl_->participants.emplace_back(WorkAccess::keeper(*work));
+  });
   return work;
 }
 

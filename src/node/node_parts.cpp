@@ -521,10 +521,10 @@ void Node::Impl::leave(Promise<void> promise, Time deadline) {
         "it is the only voter: nobody would remain who could decide; close it, and it stays"});
   }
   // Shards and their calls move first. Those that cannot are told to stop, which is enough here.
-  if (!works.empty()) {
+  if (!participants.empty()) {
     const Duration time = std::max<Duration>((deadline - outer.now()) / 2, Duration(1));
-    auto left = works.back()({.timeout = time});
-    works.pop_back();
+    auto left = participants.back().leave({.timeout = time});
+    participants.pop_back();
     return left.then([weak = weak_from_this(), deadline,
                       promise = std::move(promise)](const Result<void>&) mutable {
       const auto impl = weak.lock();

@@ -16,6 +16,7 @@
 #include "node/composition.hpp"
 #include "node/deferred_log.hpp"
 #include "node/master_node.hpp"
+#include "node/participant.hpp"
 #include "node/working_copy.hpp"
 #include "registry/work/calls/port.hpp"
 #include "runtime/host.hpp"
@@ -85,9 +86,9 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   std::unique_ptr<node::MasterNode> master;
   std::unique_ptr<node::WorkingCopy> working;  // Set instead of `master` in a copy that only works.
   std::shared_ptr<Agent> agent;
-  std::shared_ptr<work::CallPort> call_port;  // The first `Node::open_work` makes it.
-  std::vector<std::function<Op<void>(const CallOptions&)>> works;  // Their `leave`s.
-  bool has_ended_tasks = false;  // Nobody needs the services here any more.
+  std::shared_ptr<work::CallPort> call_port;    // The first `Node::open_work` makes it.
+  std::vector<node::Participant> participants;  // They leave before the node, the last one first.
+  bool has_ended_tasks = false;                 // Nobody needs the services here any more.
   std::unique_ptr<node::AdminSocket> socket;
   // These three are made by the first `Node::client`.
   std::shared_ptr<Client> client;

@@ -6,8 +6,8 @@ import pathlib
 import installation
 from sanitized_build import SanitizedBuild
 
-THREADED = ("admin", "agentlib", "backups", "client", "documents", "embedding", "executor", "forming", "gateway_web",
-            "history", "hosting", "http", "images", "migration", "net", "node", "pki", "proxy", "registry", "replog",
+THREADED = ("admin", "agentlib", "backups", "calls", "client", "copies", "documents", "embedding", "executor", "forming",
+            "functions", "gateway_web", "history", "hosting", "http", "images", "migration", "net", "node", "pki", "proxy", "registry", "replog",
             "runtime", "scheduler", "shards", "testing", "v1client", "work")
 
 

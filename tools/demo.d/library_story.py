@@ -4,19 +4,18 @@ from __future__ import annotations
 import contextlib
 import os
 import pathlib
-import re
 import secrets
 import signal
 import subprocess
 import sys
 import time
 
-from checks import check, check_words, count_words, end_by_signal, failures, header_files, say
-from local_cluster import BASE, PROGRAM, free_ports, kill, processes_below, until
+from checks import check, count_words, end_by_signal, failures, header_files, say
+from local_cluster import BASE, PROGRAM, free_ports, until
 
 EXAMPLE = "examples/wordcount/wordcount.cpp"
-PROGRESS = re.compile(r"^(leader|follower): (\d+) of (\d+) tasks done, (\d+) launched$", re.M)
 ADDRESSES = [f"127.0.0.1:{port}" for port in free_ports(3)]
+SHARES = 60
 
 
 class Copy:
@@ -24,58 +23,43 @@ class Copy:
         self.name = f"copy {index + 1}"
         self.address = ADDRESSES[index]
         self.output = pathlib.Path(BASE, f"output.{index}")
+        self.messages = pathlib.Path(BASE, f"messages.{index}")
         self.start()
 
     def start(self) -> None:
-        with self.output.open("wb") as output:
-            self.process = subprocess.Popen([PROGRAM, self.address, ",".join(ADDRESSES), "/usr/include"], cwd=BASE,
-                                            stdin=subprocess.PIPE, stdout=output, stderr=output, start_new_session=True)
+        with self.output.open("wb") as output, self.messages.open("ab") as messages:
+            self.process = subprocess.Popen([PROGRAM, self.address, ",".join(ADDRESSES)], cwd=BASE,
+                                            stdin=subprocess.PIPE, stdout=output, stderr=messages, start_new_session=True)
 
-    def text(self) -> str:
-        if self.process.poll() is not None:
-            raise RuntimeError(f"{self.name} has ended: {self.output.read_text()[-2000:]}")
-        return self.output.read_text()
+    def said(self, text: str) -> int:
+        if self.process.poll() not in (None, -signal.SIGKILL):
+            raise RuntimeError(f"{self.name} has ended: {self.messages.read_text()[-2000:]}")
+        return self.messages.read_text().count(text)
 
-    def progress(self) -> tuple[bool, int, int, int]:
-        """Returns whether it leads, and the numbers of finished, all and launched tasks."""
-        role, done, total, launched = (PROGRESS.findall(self.text()) or [("", 0, 0, 0)])[-1]
-        return role == "leader", int(done), int(total), int(launched)
+    def submit(self) -> None:
+        assert self.process.stdin is not None
+        self.process.stdin.write(b"/usr/include\n")
+        self.process.stdin.flush()
 
-    def has_result(self) -> bool:
-        return "\ndone: " in self.text()
+    def ranking(self) -> list[str]:
+        self.submit()
+        until(lambda: self.said("done"), 300, f"{self.name} has the result")
+        return self.output.read_text().splitlines()
 
     def kill(self) -> None:
-        """Kills it with its tasks, as the failure of its machine would."""
         self.process.kill()
         self.process.wait()
-        while tasks := processes_below(f"{BASE}/wordcount.{self.address}"):
-            kill(tasks)
 
 
-def await_leader(copies: list[Copy], done_min: int) -> Copy:
-    def leaders() -> list[Copy]:
-        return [copy for copy in copies if copy.progress()[0] and copy.progress()[1] >= done_min]
-
-    found: list[Copy] = until(leaders, 120, f"a copy leads, and {done_min} tasks are done")
-    return found[0]
+def shares_counted(copies: list[Copy]) -> int:
+    return sum(copy.said("counted") for copy in copies)
 
 
-def kill_two(copies: list[Copy]) -> Copy:
-    """Returns the copy that stays away."""
-    first = await_leader(copies, 4)
-    _, done, total, _ = first.progress()
-    say(f"SIGKILL to {first.name}, which leads, and to its tasks; {done} of {total} tasks are done")
-    first.kill()
-    at = time.monotonic()
-    leader = await_leader([copy for copy in copies if copy is not first], 0)
-    say(f"  {leader.name} leads, and the job goes on after {time.monotonic() - at:.1f} s; {first.name} is started again")
-    [second] = [copy for copy in copies if copy not in (first, leader)]
-    first.start()
-    done = leader.progress()[1]
-    say(f"SIGKILL to {second.name} and its tasks, and it stays away; {done} of {total} tasks are done")
-    second.kill()
-    check(done < total, "both were killed in the middle of the job")
-    return second
+def expected_ranking(counting: subprocess.Popen[bytes]) -> list[str]:
+    if counting.wait() != 0:
+        raise RuntimeError("the plain pipeline could not count the words")
+    lines = pathlib.Path(BASE, "expected").read_text().splitlines()
+    return sorted(lines, key=lambda line: (int(line.split()[0]), line.split()[1]), reverse=True)[:1000]
 
 
 def show_source() -> None:
@@ -93,22 +77,32 @@ def main() -> int:
         for index in range(3):
             copies.append(Copy(index))
             cleanup.callback(copies[-1].kill)
-        lost = kill_two(copies)
-        others = [copy for copy in copies if copy is not lost]
+        until(lambda: all(copy.said("type a folder") for copy in copies), 120, "the copies have formed a cluster")
+        leader, submitter, survivor = sorted(copies, key=lambda copy: copy.said("follows"))
+        submitter.submit()
+        until(lambda: shares_counted(copies) >= 3, 120, "three shares are counted")
+        submitter.kill()
+        leader.kill()
+        at, counted = time.monotonic(), shares_counted(copies)
+        say(f"SIGKILL to {submitter.name}, which has submitted the call, and to {leader.name}, which leads")
+        check(counted < SHARES, f"both were killed in the middle of the work: {counted} of {SHARES} shares were counted")
+        leader.start()
+        say(f"{leader.name} is started again, and nobody submits anything")
+        until(lambda: shares_counted(copies) >= SHARES, 300, "the count goes on")
+        say(f"  the count has gone on: {SHARES} shares after {time.monotonic() - at:.1f} s")
         counting = count_words([path for _, path in files], BASE)
         cleanup.callback(lambda: os.killpg(counting.pid, signal.SIGKILL) if counting.poll() is None else None)
-        until(lambda: all(copy.has_result() for copy in others), 300, "the two other copies have the result")
-        _, done, total, launched = others[0].progress()
-        check(done == total, f"all {total} tasks succeeded; {launched - total} ran again because their copy had died")
-        check_words(counting, BASE, f"{BASE}/counts.{others[0].address}/reduce")
+        ranking = survivor.ranking()
+        check(bool(ranking) and ranking == expected_ranking(counting),
+              f"the {len(ranking)} most frequent words and their counts are equal to the plain pipeline's")
 
-        lost.start()
-        until(lost.has_result, 120, f"{lost.name} has the result")
-        check(lost.progress()[3] == launched, f"{lost.name} has returned, and got the result without running anything")
-        for copy in copies:  # Each agent removes its cgroups.
-            copy.process.communicate(b"\n", timeout=60)
-        check(not any(copy.process.returncode for copy in copies) and not processes_below(BASE),
-              "all copies have stopped, and no process is left")
+        submitter.start()
+        counted = shares_counted(copies)
+        check(submitter.ranking() == ranking and shares_counted(copies) == counted,
+              f"{submitter.name} has returned, and got the result without running anything")
+        for copy in copies:
+            copy.process.communicate(timeout=60)
+        check(not any(copy.process.returncode for copy in copies), "all copies have stopped")
     if failures:
         say(f"{len(failures)} checks FAILED: " + "; ".join(failures))
         return 1

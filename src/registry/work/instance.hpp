@@ -105,8 +105,7 @@ using Instance = PieceInstance;
 struct WorkAccess {
   // With a port, the copy makes and takes calls.
   static Result<Work> open(Registry&, WorkOptions, std::shared_ptr<work::CallPort>);
-  using Leave = std::function<Op<void>(const CallOptions&)>;
-  static Leave leave_of(const Work&);  // Returns its `leave`, which may outlive it.
+  static const std::shared_ptr<WorkKeeper>& keeper(const Work& work) { return work.keeper_; }
   static Piece piece(std::shared_ptr<PieceInstance> instance) { return Piece(std::move(instance)); }
   static const PieceInstance& instance(const Piece& piece) { return *piece.instance_; }
 };

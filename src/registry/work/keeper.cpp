@@ -71,6 +71,7 @@ void Keeper::end() {
     // The host's functions may hold references to this object.
     self->offers_.clear();
     self->watchers_.clear();
+    self->extension_.reset();
   });
 }
 
@@ -111,8 +112,16 @@ void Keeper::look() {
   coordinate(now);
   if (std::exchange(has_news_, false)) {
     for (std::size_t i = 0; i < watchers_.size() && !is_over_; ++i) tell(*watchers_[i]);
+    if (extension_) extension_->on_rows();
   }
   if (!is_over_) arm();
+}
+
+void Keeper::extend(Extension extension) {
+  soon([this, extension = std::move(extension)] {
+    extension_ = extension;
+    has_news_ = true;
+  });
 }
 
 // News.
@@ -243,8 +252,17 @@ Op<void> Keeper::leave(const CallOptions& options) {
   Promise<void> promise(host_.delivery());
   auto op = promise.op();
   const std::uint64_t number = ++departures_begun_;
-  soon([this, number, options, promise = std::move(promise)]() mutable {
-    begin_to_leave(number, std::move(promise), options);
+  soon([this, number, options = options, promise = std::move(promise)]() mutable {
+    if (!extension_) return begin_to_leave(number, std::move(promise), options);
+    const Duration time = options.timeout > Duration() ? options.timeout : leave_timeout;
+    extension_->leave(time / 2).then([self = shared_from_this(), number, options = options,
+                                      until = host_.now() + time,
+                                      promise = std::move(promise)](const Result<void>&) mutable {
+      options.timeout = std::max(until - self->host_.now(), Duration(1));
+      self->soon([raw = self.get(), number, options, promise = std::move(promise)]() mutable {
+        raw->begin_to_leave(number, std::move(promise), options);
+      });
+    });
   });
   return op;
 }

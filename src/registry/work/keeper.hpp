@@ -10,6 +10,7 @@
 
 #include <atomic>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -33,6 +34,12 @@ namespace cluster::work {
 struct Claim;
 class Exchange;
 
+// A part of the library that builds on a `Work`. It is called where the runtime delivers.
+struct Extension {
+  std::function<void()> on_rows;            // The members or the owners may have changed.
+  std::function<Op<void>(Duration)> leave;  // Hands its work over, before the pieces move.
+};
+
 class Keeper : public std::enable_shared_from_this<Keeper> {
  public:
   Keeper(Registry&, WorkOptions, std::shared_ptr<CallPort>);
@@ -47,6 +54,9 @@ class Keeper : public std::enable_shared_from_this<Keeper> {
   Op<void> leave(const CallOptions&);
   void watch(const std::string& kind, std::function<void(const std::vector<PieceOwner>&)>);
   Exchange& exchange() const { return *exchange_; }
+  void extend(Extension);
+  const std::shared_ptr<Registry>& registry() const { return registry_; }
+  const WorkOptions& options() const { return options_; }
   // Calls `read(const View&, LeaseId self)`.
   template <class Read>
   auto look_up(Read read) const {
@@ -163,6 +173,7 @@ class Keeper : public std::enable_shared_from_this<Keeper> {
   bool has_ended_ = false;  // The work of `end` is complete.
   std::map<std::string, Offer> offers_;
   std::vector<std::unique_ptr<Watcher>> watchers_;
+  std::optional<Extension> extension_;
   bool has_view_ = false;
   bool has_news_ = false;     // Observers must be informed.
   bool has_changed_ = false;  // Something has changed that affects decisions.
@@ -186,3 +197,13 @@ class Keeper : public std::enable_shared_from_this<Keeper> {
 };
 
 }  // namespace cluster::work
+
+namespace cluster {
+
+// Gives the public header a name that is not in an internal namespace.
+class WorkKeeper final : public work::Keeper {
+ public:
+  using Keeper::Keeper;
+};
+
+}  // namespace cluster

@@ -11,12 +11,6 @@
 
 namespace cluster {
 
-// Gives the public header a name that is not in an internal namespace.
-class WorkKeeper final : public work::Keeper {
- public:
-  using Keeper::Keeper;
-};
-
 namespace {
 
 // The standard constants of 64-bit FNV-1a.
@@ -143,13 +137,6 @@ Result<Work> WorkAccess::open(Registry& registry, WorkOptions options,
   auto keeper = std::make_shared<WorkKeeper>(registry, std::move(options), std::move(port));
   keeper->begin();
   return Work(std::move(keeper));
-}
-
-WorkAccess::Leave WorkAccess::leave_of(const Work& work) {
-  return [weak = std::weak_ptr(work.keeper_)](const CallOptions& options) {
-    const auto keeper = weak.lock();
-    return keeper ? keeper->leave(options) : Op<void>::ready({});
-  };
 }
 
 Work::Work(std::shared_ptr<WorkKeeper> keeper) : keeper_(std::move(keeper)) {}

@@ -38,6 +38,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   void end();
   Contact contact() const;  // It has the copy, and the port's endpoint.
   void on_routes();
+  const CallPort* port() const { return port_.get(); }
 
   Result<void> serve(const std::string& name, CallHandler);
   Op<Bytes> call(Target, std::string handler, Bytes body, const CallOptions&);

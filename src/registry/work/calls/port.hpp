@@ -28,9 +28,11 @@ class CallPort final : private runtime::SessionHandler {
   };
 
   // An empty `endpoint` means the one that the members know for this node.
-  CallPort(runtime::Host& host, Endpoint endpoint) : host_(host), endpoint_(std::move(endpoint)) {}
+  CallPort(runtime::Host& host, Endpoint endpoint, std::string directory)
+      : host_(host), endpoint_(std::move(endpoint)), directory_(std::move(directory)) {}
 
   const Endpoint& endpoint() const { return endpoint_; }
+  const std::string& directory() const { return directory_; }  // That of the node.
   void open(runtime::ListenerId);
   void close();  // Ends all sessions, for good.
 
@@ -63,6 +65,7 @@ class CallPort final : private runtime::SessionHandler {
 
   runtime::Host& host_;
   const Endpoint endpoint_;
+  const std::string directory_;
   runtime::ListenerId listener_;
   bool is_closed_ = false;
   std::map<CopyId, Served> callees_;

@@ -1,0 +1,277 @@
+#include "functions/dispatcher.hpp"
+
+#include <algorithm>
+#include <ranges>
+#include <tuple>
+#include <utility>
+
+#include "functions/parts.hpp"
+
+namespace cluster::functions {
+namespace {
+
+constexpr Duration window_time = std::chrono::milliseconds(4);
+constexpr Duration::rep window_per_slot_max = 256;
+constexpr int unserved_ticks_max = std::chrono::seconds(30) / tick_interval;
+
+}  // namespace
+
+// The order of a hash table would differ between builds, and so would a simulation.
+Dispatcher::~Dispatcher() {
+  for (const CallNumber number : std::set(std::from_range, std::views::keys(calls_)))
+    calls_.erase(number);
+}
+
+void Dispatcher::begin(Order order) {
+  parts_.mesh.reach_all();
+  const Recipe& recipe = *order.recipe;
+  parts_.owned.pin_inputs(recipe);
+  const auto [group, is_new] = groups_.try_emplace(
+      {order.rank, recipe.function, recipe.version, recipe.slots, recipe.needs});
+  if (is_new && !recipe.needs.empty()) {
+    if (auto needs = Resources::parse(recipe.needs)) group->second.needs = *std::move(needs);
+  }
+  ++group->second.calls;
+  if (group->second.queue.empty()) queued_.insert(group);
+  const CallNumber number = order.number;
+  group->second.queue.push_back(number);
+  calls_.emplace(number, OwnCall{std::move(order), group});
+}
+
+void Dispatcher::cancel(CallNumber number) {
+  const auto found = calls_.find(number);
+  if (found == calls_.end()) return;
+  if (found->second.link) parts_.mesh.send(found->second.link, Cancel{number});
+  forget(found->second);
+}
+
+void Dispatcher::dispatch() {
+  for (auto at = queued_.begin(); at != queued_.end();) {
+    auto& queue = (*at)->second.queue;
+    for (; !queue.empty(); queue.pop_front()) {
+      const auto found = calls_.find(queue.front());
+      if (found == calls_.end()) continue;
+      const LinkId link = choose(found->second);
+      if (!link) break;
+      send(found->second, link);
+    }
+    at = queue.empty() ? queued_.erase(at) : std::next(at);
+  }
+  if (!queued_.empty()) parts_.want_tick();
+  steal();
+}
+
+bool Dispatcher::can_run(const Helper& helper, Groups::iterator group) {
+  const auto& [kind, state] = *group;
+  return helper.offer->slots >= kind.slots && helper.offer->version >= kind.version &&
+         std::ranges::binary_search(helper.offer->functions, kind.function) &&
+         (state.needs.empty() || helper.resources.contains(state.needs));
+}
+
+// A leaving copy still runs its own calls if no other can.
+bool Dispatcher::is_served(Groups::iterator group) const {
+  return std::ranges::any_of(helpers_ | std::views::values, [group](const Helper& helper) {
+    return !helper.offer->is_leaving && can_run(helper, group);
+  });
+}
+
+LinkId Dispatcher::choose(const OwnCall& call) const {
+  const auto mean = mean_times_.find(call.group->first.function);
+  const auto per_slot = static_cast<std::size_t>(
+      mean == mean_times_.end()
+          ? 2
+          : std::clamp<Duration::rep>(window_time / mean->second, 2, window_per_slot_max));
+  const auto& sent = call.group->second.sent;
+  LinkId best;
+  std::tuple<bool, std::uint64_t, bool, double> best_score;
+  for (const auto& [link, helper] : helpers_) {
+    const bool is_idle = helper.load.idle >= call.group->first.slots;
+    const auto in_window = sent.find(link);
+    if (!is_idle && in_window != sent.end() && in_window->second >= per_slot * helper.offer->slots)
+      continue;
+    if (!can_run(helper, call.group)) continue;
+    if (helper.offer->is_leaving && (!Mesh::is_own(link) || is_served(call.group))) continue;
+    const std::tuple score(is_idle, parts_.owned.bytes_at(helper.offer->copy, *call.order.recipe),
+                           is_idle && Mesh::is_own(link),
+                           -static_cast<double>(helper.sent.size()) / helper.offer->slots);
+    if (best && score <= best_score) continue;
+    best = link;
+    best_score = score;
+  }
+  return best;
+}
+
+void Dispatcher::send(OwnCall& call, LinkId link) {
+  const Order& order = call.order;
+  Helper& helper = helpers_.at(link);
+  helper.load.idle -= std::min(helper.load.idle, order.recipe->slots);
+  helper.sent.insert(helper.sent.end(), order.number);
+  ++call.group->second.sent[link];
+  call.link = link;
+  call.was_reclaimed = false;
+  if (order.future) order.future->is_sent = true;
+  parts_.mesh.send(link, Run{order.number, order.rank, !order.future, order.recipe});
+}
+
+void Dispatcher::steal() {
+  const auto thief = [this](Groups::iterator group) {
+    return std::ranges::any_of(helpers_ | std::views::values, [group](const Helper& helper) {
+      return helper.load.idle >= group->first.slots && !helper.offer->is_leaving &&
+             can_run(helper, group);
+    });
+  };
+  if (std::ranges::none_of(helpers_ | std::views::values, [](const Helper& helper) {
+        return helper.load.idle > 0 && !helper.offer->is_leaving;
+      }))
+    return;
+  for (auto& [link, victim] : helpers_) {
+    if (!victim.load.has_backlog || victim.is_asked) continue;
+    Reclaim reclaim;
+    for (const CallNumber number : victim.sent | std::views::reverse) {
+      OwnCall& call = calls_.at(number);
+      if (call.was_reclaimed || !thief(call.group)) continue;
+      call.was_reclaimed = true;
+      reclaim.numbers.push_back(number);
+      if (2 * reclaim.numbers.size() + victim.offer->slots >= victim.sent.size()) break;
+    }
+    victim.is_asked = !reclaim.numbers.empty();
+    if (victim.is_asked) parts_.mesh.send(link, std::move(reclaim));
+  }
+}
+
+void Dispatcher::on(LinkId link, const Offer&) {
+  const Mesh::Peer& peer = parts_.mesh.peer(link);
+  if (!peer.is_dialed) return;
+  Helper& helper = helpers_[link];
+  helper.offer = &*peer.offer;
+  if (auto resources = Resources::parse(peer.offer->resources))
+    helper.resources = *std::move(resources);
+}
+
+void Dispatcher::on(LinkId link, const Load& load) {
+  if (const auto helper = helpers_.find(link); helper != helpers_.end()) helper->second.load = load;
+}
+
+Dispatcher::OwnCall* Dispatcher::sent_call(LinkId link, CallNumber number) {
+  const auto found = calls_.find(number);
+  return found != calls_.end() && found->second.link == link ? &found->second : nullptr;
+}
+
+void Dispatcher::on(LinkId link, const Returned& returned) {
+  if (const auto helper = helpers_.find(link); helper != helpers_.end() && returned.answers_reclaim)
+    helper->second.is_asked = false;
+  for (const CallNumber number : returned.numbers) {
+    if (OwnCall* call = sent_call(link, number)) {
+      ++parts_.engine.counts.stolen;
+      queue_first(*call);
+    }
+  }
+}
+
+void Dispatcher::on(LinkId link, const Done& done) {
+  OwnCall* call = sent_call(link, done.number);
+  if (call == nullptr) {
+    if (done.kept_size) parts_.mesh.send(link, Free{done.number});
+    return;
+  }
+  const Result<Bytes> result = done.ending.result();
+  if (!result && done.is_interrupted) return retry(*call, result.error());
+  const Duration took = std::clamp<Duration>(done.took, Duration(1), window_time);
+  Duration& mean = mean_times_.try_emplace(call->group->first.function, took).first->second;
+  mean = (7 * mean + took) / 8;
+  if (!result || !done.kept_size) return end(*call, result);
+  const Order& order = call->order;
+  if (order.future) {
+    const ValueRef ref = parts_.owned.add(order.number, *done.kept_size, link, order.recipe);
+    // If it was cancelled meanwhile, nobody has the value.
+    order.future->pins_value = order.future->complete(Answer{.ref = ref});
+    if (!order.future->pins_value) parts_.owned.unpin(order.number);
+  } else {
+    parts_.owned.on_recomputed(order.number, *done.kept_size, link);
+  }
+  forget(*call);
+}
+
+void Dispatcher::on(LinkId link, const Progress& progress) {
+  if (const OwnCall* call = sent_call(link, progress.number); call != nullptr && call->order.future)
+    call->order.future->tell_progress(progress.fraction);
+}
+
+void Dispatcher::on_lost(LinkId link, const Error& why) {
+  const auto helper = helpers_.find(link);
+  if (helper == helpers_.end()) return;
+  for (const CallNumber number : auto(helper->second.sent) | std::views::reverse)
+    retry(calls_.at(number), why);
+  helpers_.erase(helper);
+}
+
+void Dispatcher::on_tick() {
+  std::vector<CallNumber> unserved;
+  for (const Groups::iterator group : queued_) {
+    int& ticks = group->second.unserved_ticks;
+    ticks = is_served(group) ? 0 : ticks + 1;
+    if (ticks < unserved_ticks_max) continue;
+    ticks = 0;
+    unserved.append_range(group->second.queue);
+  }
+  for (const CallNumber number : unserved) {
+    const auto found = calls_.find(number);
+    if (found == calls_.end() || found->second.order.is_patient) continue;
+    const Recipe& recipe = *found->second.order.recipe;
+    end(found->second,
+        Error{Errc::not_found,
+              "for 30 s no copy has defined \"" + recipe.name +
+                  "\" with these types, and had version " + std::to_string(recipe.version) +
+                  " or newer and " + std::to_string(recipe.slots) + " slots" +
+                  (recipe.needs.empty() ? "" : " and " + recipe.needs),
+              found->second.losses > 0 ? Outcome::maybe : Outcome::not_applied});
+  }
+}
+
+void Dispatcher::take_back(OwnCall& call) {
+  const LinkId link = std::exchange(call.link, {});
+  if (!link) return;
+  helpers_.at(link).sent.erase(call.order.number);
+  auto& sent = call.group->second.sent;
+  if (const auto count = sent.find(link); --count->second == 0) sent.erase(count);
+}
+
+void Dispatcher::queue_first(OwnCall& call) {
+  take_back(call);
+  call.group->second.queue.push_front(call.order.number);
+  queued_.insert(call.group);
+}
+
+void Dispatcher::retry(OwnCall& call, const Error& why) {
+  const Recipe& recipe = *call.order.recipe;
+  if (++call.losses < recipe.attempts_max) {
+    ++parts_.engine.counts.retried;
+    return queue_first(call);
+  }
+  end(call, Error{Errc::unreachable,
+                  "\"" + recipe.name + "\" has used its " + std::to_string(recipe.attempts_max) +
+                      " attempts; the last: " + why.context,
+                  Outcome::maybe});
+}
+
+void Dispatcher::end(OwnCall& call, const Result<Bytes>& result) {
+  if (call.order.future) {
+    call.order.future.complete(result);
+  } else {
+    parts_.owned.fail(call.order.number,
+                      result ? "it has come back as a small one" : result.error().context);
+  }
+  forget(call);
+}
+
+void Dispatcher::forget(OwnCall& call) {
+  take_back(call);
+  if (--call.group->second.calls == 0) {
+    queued_.erase(call.group);
+    groups_.erase(call.group);
+  }
+  const auto held = calls_.extract(call.order.number);
+  parts_.owned.unpin_inputs(*call.order.recipe);
+}
+
+}  // namespace cluster::functions

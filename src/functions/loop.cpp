@@ -1,0 +1,72 @@
+#include "functions/loop.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <ranges>
+
+namespace cluster::functions {
+
+void Loop::open(std::function<void()> end_of_turn) {
+  end_of_turn_ = std::move(end_of_turn);
+  host_.post([alarm = alarm_, &host = host_, weak = weak_from_this()] {
+    *alarm = host.make_alarm([weak] {
+      if (const auto self = weak.lock())
+        self->soon([raw = self.get()] { raw->armed_ = time_never; });
+    });
+  });
+}
+
+void Loop::close(const std::function<void()>& last) {
+  const std::lock_guard lock(turn_mutex_);
+  is_closed_ = true;
+  last();
+  timers_.clear();
+  drop(inbox_.take());
+  host_.post([alarm = alarm_] { alarm->reset(); });
+}
+
+void Loop::soon(Callback step) {
+  const bool is_first = inbox_.push(std::move(step));
+  if (is_closed_) return drop(inbox_.take());
+  if (is_first) delivery_->execute([self = shared_from_this()] { self->turn(); });
+}
+
+// A dropped step ends its futures, which post further steps. A long chain must not recurse.
+void Loop::drop(std::vector<Callback> steps) {
+  thread_local std::vector<Callback>* dropping = nullptr;
+  if (dropping != nullptr) return dropping->append_range(steps | std::views::as_rvalue);
+  dropping = &steps;
+  while (!steps.empty()) {
+    const Callback last = std::move(steps.back());
+    steps.pop_back();
+  }
+  dropping = nullptr;
+}
+
+Loop::Timer Loop::after(Duration time, Callback step) {
+  const Timer timer{host_.now() + std::min<Duration>(time, std::chrono::years(100)),
+                    ++timers_made_};
+  timers_.emplace(timer, std::move(step));
+  return timer;
+}
+
+void Loop::turn() {
+  const std::lock_guard lock(turn_mutex_);
+  if (is_closed_) return;
+  for (Callback& step : inbox_.take()) std::exchange(step, {})();
+  const Time now = timers_.empty() ? Time() : host_.now();
+  while (!timers_.empty() && timers_.begin()->first.first <= now)
+    timers_.extract(timers_.begin()).mapped()();
+  end_of_turn_();
+  arm();
+}
+
+void Loop::arm() {
+  if (timers_.empty() || timers_.begin()->first.first >= armed_) return;
+  armed_ = timers_.begin()->first.first;
+  host_.post([alarm = alarm_, at = armed_] {
+    if (*alarm) (*alarm)->set(at);
+  });
+}
+
+}  // namespace cluster::functions

@@ -1,0 +1,292 @@
+#include "functions/worker.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <exception>
+#include <ranges>
+#include <utility>
+
+#include "functions/parts.hpp"
+
+namespace cluster::functions {
+
+Arguments arguments_of(Engine& engine, const std::vector<Input>& inputs) {
+  Arguments arguments(inputs.size());
+  for (auto&& [argument, input] : std::views::zip(arguments, inputs)) {
+    argument.items = input.items;
+    if (input.is_lazy) {
+      argument.future =
+          FutureState::ready(engine.shared_from_this(), Answer{input.data, input.ref});
+    } else {
+      argument.value.small = input.data;
+    }
+  }
+  return arguments;
+}
+
+std::optional<Result<std::string>> invoke(const Body& body, const ScopeRef& scope,
+                                          Arguments arguments, void* object) {
+  ++scope->engine->counts.ran;
+  try {
+    Call call(scope);
+    return body(call, std::move(arguments), object);
+  } catch (const Exception& thrown) {
+    return thrown.error();
+  } catch (const std::exception& thrown) {
+    return Error{Errc::failed, thrown.what()};
+  } catch (...) {
+    return Error{Errc::failed, "an exception that is no std::exception"};
+  }
+}
+
+Error with_origin(const Engine& engine, const std::string& function, Error error) {
+  error.context += "\n  in " + function + " on " + engine.work_options.member;
+  error.outcome = Outcome::maybe;
+  return error;
+}
+
+class Worker::Running final : public CallScope {
+ public:
+  Running(Engine& of, LinkId from, Run call)
+      : CallScope(of.shared_from_this(), true), link(from), order(std::move(call)) {}
+
+  void run() override {
+    began_ = engine->host.now();
+    if (order.recipe->time_limit > Duration()) tell(&Worker::on_started);
+    if (token().stop_requested()) return finish(Error{Errc::cancelled, "it was cancelled"});
+    if (auto result = invoke(*body, self(), std::move(arguments), nullptr))
+      finish(*std::move(result));
+  }
+
+  void refuse(const Error& why) override {
+    engine->soon([own = ref(), why](Parts& parts) { parts.worker.fail(own, why, false); });
+  }
+
+  void finish(Result<std::string> result) override {
+    end_children();
+    Done done{.number = order.number, .took = engine->host.now() - began_};
+    std::shared_ptr<StoredValue> kept;
+    if (result && (result->size() > inline_value_size_max || order.keeps_result)) {
+      auto stored = StoredValue::keep(engine->space, Bytes(*std::move(result)));
+      if (stored) kept = *std::move(stored);
+      result = stored ? Result<std::string>("") : stored.error();
+    }
+    done.ending = Ending::of(result ? Result<Bytes>(Bytes(ByteView(*result)))
+                                    : with_origin(*engine, order.recipe->name, result.error()));
+    engine->runner->end(*this, [own = ref(), done = std::move(done), kept]() mutable {
+      own->engine->soon(
+          [own, done = std::move(done), kept = std::move(kept)](Parts& parts) mutable {
+            parts.worker.on_finished(own, std::move(done), std::move(kept));
+          });
+    });
+  }
+
+  void progress(double now) override {
+    fraction = now;
+    if (has_progress.exchange(true)) return;
+    engine->soon([own = ref()](Parts& parts) {
+      parts.worker.progressed_.push_back(own);
+      parts.want_tick();
+    });
+  }
+
+  const LinkId link;
+  const Run order;
+  std::shared_ptr<const Body> body;
+  Arguments arguments;
+  std::atomic<double> fraction = 0;
+  std::atomic<bool> has_progress = false;
+  // Only the loop uses these.
+  bool is_open = true;
+  std::size_t missing = 0;
+  std::optional<Loop::Timer> limit;
+
+ private:
+  RunningRef ref() { return std::static_pointer_cast<Running>(shared_from_this()); }
+  void tell(void (Worker::*method)(const RunningRef&)) {
+    engine->soon([own = ref(), method](Parts& parts) { (parts.worker.*method)(own); });
+  }
+
+  Time began_;
+};
+
+Worker::~Worker() {
+  // Otherwise a slot that one frees would start the next.
+  for (const Owner& owner : owners_ | std::views::values) {
+    for (const RunningRef& call : owner.calls | std::views::values) withdraw(*call);
+  }
+  while (!owners_.empty()) on_lost(owners_.begin()->first);
+}
+
+void Worker::on(LinkId link, const Offer&) {
+  if (!parts_.mesh.peer(link).is_dialed) owners_[link];
+}
+
+void Worker::on(LinkId link, const Run& run) {
+  const auto owner = owners_.find(link);
+  if (owner == owners_.end() || owner->second.calls.contains(run.number)) return;
+  Engine& engine = parts_.engine;
+  const Recipe& recipe = *run.recipe;
+  Load& told = owner->second.told;
+  told = {.idle = told.idle - std::min(told.idle, recipe.slots)};
+  if (parts_.is_leaving() && !Mesh::is_own(link))
+    return parts_.mesh.send(link, Returned{{run.number}});
+  const auto call = std::make_shared<Running>(engine, link, run);
+  owner->second.calls.emplace_hint(owner->second.calls.end(), run.number, call);
+  call->rank = run.rank;
+  call->slots = recipe.slots;
+  call->body = engine.catalog.body_of(recipe.function);
+  auto needs =
+      recipe.needs.empty() ? Result<Resources>(Resources()) : Resources::parse(recipe.needs);
+  if (!call->body || recipe.slots == 0 || recipe.slots > engine.slots || !needs ||
+      !engine.resources.contains(*needs))
+    return fail(call, {Errc::protocol, "a copy has got a call that it cannot run"}, false);
+  call->needs = *std::move(needs);
+  call->arguments = arguments_of(engine, recipe.inputs);
+  fetch_inputs(call);
+}
+
+void Worker::fetch_inputs(const RunningRef& call) {
+  for (const auto& [index, input] : std::views::enumerate(call->order.recipe->inputs)) {
+    if (!input.ref || input.is_lazy) continue;
+    const auto place = static_cast<std::size_t>(index);
+    if ((call->arguments[place].value.large = parts_.held.find(*input.ref))) continue;
+    ++call->missing;
+    Promise<Payload> arrived;
+    parts_.engine.loop->then(arrived.op(),
+                             [this, weak = std::weak_ptr(call), place](Result<Payload> got) {
+                               if (const auto own = weak.lock(); own && own->is_open)
+                                 on_input(own, place, std::move(got));
+                             });
+    parts_.held.load(*input.ref, std::move(arrived));
+  }
+  if (call->missing == 0) return parts_.engine.runner->add(call);
+  ++fetching_;
+}
+
+void Worker::on_input(const RunningRef& call, std::size_t index, Result<Payload> got) {
+  if (!got) return fail(call, got.error(), got.error().code == Errc::unreachable);
+  call->arguments[index].value = *std::move(got);
+  if (--call->missing > 0) return;
+  --fetching_;
+  parts_.engine.runner->add(call);
+}
+
+void Worker::on_started(const RunningRef& call) {
+  if (!call->is_open) return;
+  call->limit = parts_.engine.loop->after(call->order.recipe->time_limit, [this, call] {
+    const Error late{Errc::timed_out, "the function has exceeded its time limit"};
+    fail(call, with_origin(parts_.engine, call->order.recipe->name, late), false);
+  });
+}
+
+void Worker::on_finished(const RunningRef& call, Done done, std::shared_ptr<StoredValue> kept) {
+  if (!call->is_open) return;
+  forget(*call);
+  if (kept) {
+    done.kept_size = kept->view().size();
+    parts_.held.add(call->link, done.number, std::move(kept));
+  }
+  parts_.mesh.send(call->link, std::move(done));
+}
+
+void Worker::fail(const RunningRef& call, const Error& why, bool is_interrupted) {
+  if (!call->is_open) return;
+  parts_.mesh.send(call->link, Done{.number = call->order.number,
+                                    .ending = Ending::of(why),
+                                    .is_interrupted = is_interrupted,
+                                    .took = Duration::max()});
+  stop(call);
+}
+
+void Worker::stop(const RunningRef& call) {
+  if (!withdraw(*call)) call->cancel();
+  forget(*call);
+}
+
+bool Worker::withdraw(Running& call) {
+  if (std::exchange(call.missing, 0) == 0) return parts_.engine.runner->withdraw(call);
+  --fetching_;
+  return true;
+}
+
+void Worker::forget(Running& call) {
+  call.is_open = false;
+  if (call.limit) parts_.engine.loop->cancel(*call.limit);
+  owners_.at(call.link).calls.erase(call.order.number);
+}
+
+void Worker::on(LinkId link, const Cancel& cancel) {
+  const auto owner = owners_.find(link);
+  if (owner == owners_.end()) return;
+  const auto call = owner->second.calls.find(cancel.number);
+  if (call != owner->second.calls.end()) stop(auto(call->second));
+}
+
+Returned Worker::give_back(Owner& owner, const std::vector<CallNumber>& numbers) {
+  Returned returned;
+  for (const CallNumber number : numbers) {
+    const auto found = owner.calls.find(number);
+    if (found == owner.calls.end() || !withdraw(*found->second)) continue;
+    forget(*auto(found->second));
+    returned.numbers.push_back(number);
+  }
+  return returned;
+}
+
+void Worker::on(LinkId link, const Reclaim& reclaim) {
+  const auto owner = owners_.find(link);
+  if (owner == owners_.end()) return;
+  parts_.mesh.send(link, Returned{give_back(owner->second, reclaim.numbers).numbers, true});
+}
+
+void Worker::return_unstarted() {
+  for (auto& [link, owner] : owners_)
+    parts_.mesh.send(link, give_back(owner, {std::from_range,
+                                             std::views::keys(owner.calls) | std::views::reverse}));
+}
+
+void Worker::interrupt_others() {
+  const Error why{Errc::unreachable,
+                  "the copy \"" + parts_.engine.work_options.member + "\" has left",
+                  Outcome::maybe};
+  for (auto& [link, owner] : owners_) {
+    while (!Mesh::is_own(link) && !owner.calls.empty())
+      fail(auto(owner.calls.begin()->second), why, true);
+  }
+}
+
+bool Worker::works_for_others() const {
+  return std::ranges::any_of(owners_, [](const auto& one) {
+    return !Mesh::is_own(one.first) && !one.second.calls.empty();
+  });
+}
+
+void Worker::on_lost(LinkId link) {
+  const auto owner = owners_.find(link);
+  if (owner == owners_.end()) return;
+  auto& calls = owner->second.calls;
+  while (!calls.empty()) stop(auto(calls.rbegin()->second));
+  owners_.erase(owner);
+}
+
+// A call that waits for its arguments will soon need a slot.
+void Worker::report() {
+  Load now = parts_.engine.runner->load();
+  now.idle -= static_cast<std::uint32_t>(std::min<std::size_t>(now.idle, fetching_));
+  for (auto& [link, owner] : owners_) {
+    const Load load{now.idle, now.has_backlog && !owner.calls.empty()};
+    if (load.idle <= owner.told.idle && (!load.has_backlog || owner.told.has_backlog)) continue;
+    owner.told = load;
+    parts_.mesh.send(link, load);
+  }
+}
+
+void Worker::on_tick() {
+  for (const RunningRef& call : std::exchange(progressed_, {})) {
+    call->has_progress = false;
+    if (call->is_open) parts_.mesh.send(call->link, Progress{call->order.number, call->fraction});
+  }
+}
+
+}  // namespace cluster::functions

@@ -1,0 +1,63 @@
+// Runs the calls that owners send: fetches their arguments, queues them for slots, and answers each
+// once, unless its owner has cancelled it.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "functions/future_state.hpp"
+#include "functions/messages.hpp"
+
+namespace cluster::functions {
+
+// Turns inputs into the arguments of a function. A large value that is not lazy is still missing.
+Arguments arguments_of(Engine&, const std::vector<Input>&);
+// Runs a function or a method. An exception becomes an error.
+std::optional<Result<std::string>> invoke(const Body&, const ScopeRef&, Arguments, void* object);
+// Says where a function's error came from.
+Error with_origin(const Engine&, const std::string& function, Error);
+
+class Worker {
+ public:
+  explicit Worker(Parts& parts) : parts_(parts) {}
+  ~Worker();
+
+  void report();  // Tells owners about idle slots and backlogs.
+  bool works_for_others() const;
+  void return_unstarted();
+  void interrupt_others();
+
+  void on(LinkId, const Offer&);
+  void on(LinkId, const Run&);
+  void on(LinkId, const Cancel&);
+  void on(LinkId, const Reclaim&);
+  void on_lost(LinkId);
+  void on_tick();
+
+ private:
+  class Running;
+  using RunningRef = std::shared_ptr<Running>;
+  struct Owner {
+    std::map<CallNumber, RunningRef> calls;
+    Load told;  // What the owner may still believe.
+  };
+
+  void fetch_inputs(const RunningRef&);
+  void on_input(const RunningRef&, std::size_t index, Result<Payload>);
+  void on_started(const RunningRef&);
+  void on_finished(const RunningRef&, Done, std::shared_ptr<StoredValue>);
+  void fail(const RunningRef&, const Error&, bool is_interrupted);
+  void stop(const RunningRef&);
+  bool withdraw(Running&);
+  void forget(Running&);
+  Returned give_back(Owner&, const std::vector<CallNumber>&);
+
+  Parts& parts_;
+  std::map<LinkId, Owner> owners_;
+  std::size_t fetching_ = 0;
+  std::vector<RunningRef> progressed_;
+};
+
+}  // namespace cluster::functions
