@@ -56,11 +56,17 @@ class ActorHost::Round final : public CallScope {
       result = Error{Errc::failed, "cannot make or save the actor: " + std::string(thrown.what())};
     }
     end_children();
-    engine->runner->end(*this, [own = self()] { static_cast<Round&>(*own).report(); });
+    engine->runner->end(*this);
   }
   void refuse(const Error& why) override {
     result = why;
-    report();
+    report(false);
+  }
+  void report(bool) override {
+    engine->soon([own = self()](Parts& parts) {
+      auto& round = static_cast<Round&>(*own);
+      if (const ActorRef actor = round.actor_.lock()) parts.actor_host.on_ran(actor, round);
+    });
   }
 
   Memory memory;
@@ -68,13 +74,6 @@ class ActorHost::Round final : public CallScope {
   Result<Bytes> result = Bytes();  // The row, if it is saved.
 
  private:
-  void report() {
-    engine->soon([own = self()](Parts& parts) {
-      auto& round = static_cast<Round&>(*own);
-      if (const ActorRef actor = round.actor_.lock()) parts.actor_host.on_ran(actor, round);
-    });
-  }
-
   Result<Bytes> run_batches() {
     ActorRow& row = memory.row;
     if (!memory.object) {
@@ -170,7 +169,7 @@ void ActorHost::go_on(const ActorRef& actor) {
   if (actor->type->save && !actor->revision) return read(actor);
   actor->running = std::exchange(actor->waiting, {});
   actor->round = std::make_shared<Round>(parts_.engine, actor);
-  parts_.engine.runner->add(actor->round);
+  parts_.engine.runner->add({actor->round});
 }
 
 void ActorHost::read(const ActorRef& of) {

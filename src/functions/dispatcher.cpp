@@ -10,8 +10,8 @@
 namespace cluster::functions {
 namespace {
 
-constexpr Duration window_time = std::chrono::milliseconds(4);
-constexpr Duration::rep window_per_slot_max = 256;
+constexpr Duration window_time = std::chrono::milliseconds(10);
+constexpr Duration::rep window_per_slot_max = 512;
 constexpr int unserved_ticks_max = std::chrono::seconds(30) / tick_interval;
 
 }  // namespace

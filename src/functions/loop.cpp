@@ -22,6 +22,7 @@ void Loop::close(const std::function<void()>& last) {
   last();
   timers_.clear();
   drop(inbox_.take());
+  drop(batch_.take());
   host_.post([alarm = alarm_] { alarm->reset(); });
 }
 
@@ -29,6 +30,21 @@ void Loop::soon(Callback step) {
   const bool is_first = inbox_.push(std::move(step));
   if (is_closed_) return drop(inbox_.take());
   if (is_first) delivery_->execute([self = shared_from_this()] { self->turn(); });
+}
+
+void Loop::in_batch(Callback step, bool may_wait) {
+  const bool is_first = batch_.push(std::move(step));
+  if (is_closed_) return drop(batch_.take());
+  if (!may_wait) {
+    if (!is_batch_due_.exchange(true)) soon([this] { run_batch(); });
+  } else if (is_first) {
+    soon([this] { after(std::chrono::milliseconds(2), [this] { run_batch(); }); });
+  }
+}
+
+void Loop::run_batch() {
+  is_batch_due_ = false;
+  for (Callback& step : batch_.take()) std::exchange(step, {})();
 }
 
 // A dropped step ends its futures, which post further steps. A long chain must not recurse.

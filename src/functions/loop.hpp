@@ -27,8 +27,11 @@ class Loop : public std::enable_shared_from_this<Loop> {
   // Runs `last` between two turns, on the calling thread.
   void close(const std::function<void()>& last);
 
-  // Any thread may call these two.
+  // Any thread may call these three.
   void soon(Callback step);
+  // These steps keep their order, and may wait 2 ms for more of them: waking the threads between
+  // two copies costs as much as a short call.
+  void in_batch(Callback step, bool may_wait);
   template <class T, class Step>
   void then(Op<T> op, Step step) {
     op.then([self = shared_from_this(), step = std::move(step)](Result<T> result) mutable {
@@ -44,12 +47,15 @@ class Loop : public std::enable_shared_from_this<Loop> {
 
  private:
   void turn();
+  void run_batch();
   void arm();
   static void drop(std::vector<Callback>);
 
   runtime::Host& host_;
   const std::shared_ptr<Executor> delivery_;
   runtime::Inbox<Callback> inbox_;
+  runtime::Inbox<Callback> batch_;
+  std::atomic<bool> is_batch_due_ = false;
   std::atomic<bool> is_closed_ = false;
 
   std::mutex turn_mutex_;  // Guards the rest.

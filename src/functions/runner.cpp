@@ -12,7 +12,7 @@ constexpr std::size_t sleeping_threads_max = 256;
 struct RunningTurn {
   Job* job = nullptr;
   const Runner* runner = nullptr;
-  Callback report{};
+  bool has_ended = false;
 };
 thread_local RunningTurn* running_turn = nullptr;
 
@@ -20,9 +20,10 @@ thread_local RunningTurn* running_turn = nullptr;
 
 Job* Runner::current() { return running_turn != nullptr ? running_turn->job : nullptr; }
 
-void Runner::add(std::shared_ptr<Job> job) {
+void Runner::add(std::vector<std::shared_ptr<Job>> jobs) {
+  if (jobs.empty()) return;
   const std::lock_guard lock(mutex_);
-  slots_.add(std::move(job));
+  for (auto& job : jobs) slots_.add(std::move(job));
   grant();
 }
 
@@ -33,14 +34,14 @@ bool Runner::withdraw(Job& job) {
   return was_queued;
 }
 
-void Runner::end(Job& job, Callback report) {
-  if (current() == &job) return void(running_turn->report = std::move(report));
+void Runner::end(Job& job) {
+  if (current() == &job) return void(running_turn->has_ended = true);
   {
     const std::lock_guard lock(mutex_);
     slots_.end(job);
     grant();
   }
-  report();
+  job.report(false);
 }
 
 void Runner::resume(std::shared_ptr<Job> job, Callback go_on) {
@@ -149,10 +150,11 @@ void Runner::run_next(std::unique_lock<std::mutex>& lock) {
   lock.lock();
   ++awake_;
   slots_.release(*turn.job);
-  if (running.report) slots_.end(*turn.job);
+  if (running.has_ended) slots_.end(*turn.job);
   grant();
+  const bool is_busy = slots_.is_busy();
   lock.unlock();
-  running.report ? std::exchange(running.report, {})() : on_pause_();
+  running.has_ended ? turn.job->report(is_busy) : on_pause_();
   turn.job.reset();
   lock.lock();
 }

@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <vector>
 
 #include "functions/slots.hpp"
 
@@ -22,10 +23,9 @@ class Runner : public std::enable_shared_from_this<Runner> {
 
   static Job* current();  // The job whose turn the calling thread runs, or null.
 
-  void add(std::shared_ptr<Job>);
+  void add(std::vector<std::shared_ptr<Job>>);
   bool withdraw(Job&);
-  // The job has ended. `report` runs when its slots are free.
-  void end(Job&, Callback report);
+  void end(Job&);
   void resume(std::shared_ptr<Job>, Callback go_on);
   // Frees the slots of the current job during `wait`.
   void without_slots(const std::function<void()>& wait);

@@ -3,10 +3,15 @@
 #include <utility>
 
 namespace cluster::functions {
+namespace {
 
-// Each call that waits keeps a thread, so only a limited number of one rank may have started.
+// Each call that waits keeps a thread, so this is the limit for one rank.
+constexpr std::size_t waiting_jobs_max = 256;
+
+}  // namespace
+
 Slots::Slots(std::uint32_t count, Resources resources)
-    : started_max_(count + std::size_t{256}), free_(count), free_resources_(std::move(resources)) {}
+    : count_(count), free_(count), free_resources_(std::move(resources)) {}
 
 void Slots::add(std::shared_ptr<Job> job) {
   job->is_queued_ = true;
@@ -41,7 +46,7 @@ std::optional<Slots::Turn> Slots::take() {
   }
   for (auto& [rank, jobs] : queues_) {
     const auto started = started_.find(rank);
-    if (started != started_.end() && started->second >= started_max_) continue;
+    if (started != started_.end() && started->second >= count_ + waiting_jobs_max) continue;
     std::shared_ptr<Job> job = jobs.front();
     if (!fits(*job)) break;
     ++started_[rank];

@@ -23,6 +23,8 @@ class Job : public std::enable_shared_from_this<Job> {
 
   virtual void run() {}
   virtual void refuse(const Error&) {}  // Replaces `run`. It must not call the `Runner`.
+  // Is called when it has ended and its slots are free. `is_busy`: many other jobs are queued.
+  virtual void report(bool /*is_busy*/) {}
 
   Rank rank;
   std::uint32_t slots = 1;
@@ -53,12 +55,13 @@ class Slots {
   void end(const Job&);      // It needs no further turn.
 
   Load load() const;
+  bool is_busy() const { return queued_ > 2 * std::size_t{count_}; }
 
  private:
   bool fits(const Job&) const;
   Turn begin(Turn);
 
-  const std::size_t started_max_;
+  const std::uint32_t count_;
   std::uint32_t free_;
   Resources free_resources_;
   std::deque<Turn> resumed_;

@@ -47,12 +47,16 @@ Error with_origin(const Engine& engine, const std::string& function, Error error
 
 class Worker::Running final : public CallScope {
  public:
-  Running(Engine& of, LinkId from, Run call)
-      : CallScope(of.shared_from_this(), true), link(from), order(std::move(call)) {}
+  Running(Worker& of, LinkId from, Run call)
+      : CallScope(of.parts_.engine.shared_from_this(), true),
+        link(from),
+        order(std::move(call)),
+        worker_(of) {}
 
   void run() override {
     began_ = engine->host.now();
-    if (order.recipe->time_limit > Duration()) tell(&Worker::on_started);
+    if (order.recipe->time_limit > Duration())
+      engine->loop->soon([own = ref()] { own->worker_.on_started(own); });
     if (token().stop_requested()) return finish(Error{Errc::cancelled, "it was cancelled"});
     if (auto result = invoke(*body, self(), std::move(arguments), nullptr))
       finish(*std::move(result));
@@ -64,21 +68,22 @@ class Worker::Running final : public CallScope {
 
   void finish(Result<std::string> result) override {
     end_children();
-    Done done{.number = order.number, .took = engine->host.now() - began_};
-    std::shared_ptr<StoredValue> kept;
+    done = {.number = order.number, .took = engine->host.now() - began_};
     if (result && (result->size() > inline_value_size_max || order.keeps_result)) {
       auto stored = StoredValue::keep(engine->space, Bytes(*std::move(result)));
       if (stored) kept = *std::move(stored);
       result = stored ? Result<std::string>("") : stored.error();
     }
-    done.ending = Ending::of(result ? Result<Bytes>(Bytes(ByteView(*result)))
-                                    : with_origin(*engine, order.recipe->name, result.error()));
-    engine->runner->end(*this, [own = ref(), done = std::move(done), kept]() mutable {
-      own->engine->soon(
-          [own, done = std::move(done), kept = std::move(kept)](Parts& parts) mutable {
-            parts.worker.on_finished(own, std::move(done), std::move(kept));
-          });
-    });
+    if (result) {
+      done.ending.data = Bytes(ByteView(*result));
+    } else {
+      done.ending = Ending::of(with_origin(*engine, order.recipe->name, result.error()));
+    }
+    engine->runner->end(*this);
+  }
+
+  void report(bool is_busy) override {
+    engine->loop->in_batch([own = ref()] { own->worker_.on_finished(own); }, is_busy);
   }
 
   void progress(double now) override {
@@ -96,6 +101,8 @@ class Worker::Running final : public CallScope {
   Arguments arguments;
   std::atomic<double> fraction = 0;
   std::atomic<bool> has_progress = false;
+  Done done;  // These two are set when it finishes.
+  std::shared_ptr<StoredValue> kept;
   // Only the loop uses these.
   bool is_open = true;
   std::size_t missing = 0;
@@ -103,10 +110,8 @@ class Worker::Running final : public CallScope {
 
  private:
   RunningRef ref() { return std::static_pointer_cast<Running>(shared_from_this()); }
-  void tell(void (Worker::*method)(const RunningRef&)) {
-    engine->soon([own = ref(), method](Parts& parts) { (parts.worker.*method)(own); });
-  }
 
+  Worker& worker_;  // Only for steps of the loop.
   Time began_;
 };
 
@@ -131,7 +136,7 @@ void Worker::on(LinkId link, const Run& run) {
   told = {.idle = told.idle - std::min(told.idle, recipe.slots)};
   if (parts_.is_leaving() && !Mesh::is_own(link))
     return parts_.mesh.send(link, Returned{{run.number}});
-  const auto call = std::make_shared<Running>(engine, link, run);
+  const auto call = std::make_shared<Running>(*this, link, run);
   owner->second.calls.emplace_hint(owner->second.calls.end(), run.number, call);
   call->rank = run.rank;
   call->slots = recipe.slots;
@@ -160,7 +165,7 @@ void Worker::fetch_inputs(const RunningRef& call) {
                              });
     parts_.held.load(*input.ref, std::move(arrived));
   }
-  if (call->missing == 0) return parts_.engine.runner->add(call);
+  if (call->missing == 0) return ready_.push_back(call);
   ++fetching_;
 }
 
@@ -169,7 +174,7 @@ void Worker::on_input(const RunningRef& call, std::size_t index, Result<Payload>
   call->arguments[index].value = *std::move(got);
   if (--call->missing > 0) return;
   --fetching_;
-  parts_.engine.runner->add(call);
+  ready_.push_back(call);
 }
 
 void Worker::on_started(const RunningRef& call) {
@@ -180,14 +185,15 @@ void Worker::on_started(const RunningRef& call) {
   });
 }
 
-void Worker::on_finished(const RunningRef& call, Done done, std::shared_ptr<StoredValue> kept) {
+void Worker::on_finished(const RunningRef& call) {
+  auto kept = std::move(call->kept);
   if (!call->is_open) return;
   forget(*call);
   if (kept) {
-    done.kept_size = kept->view().size();
-    parts_.held.add(call->link, done.number, std::move(kept));
+    call->done.kept_size = kept->view().size();
+    parts_.held.add(call->link, call->done.number, std::move(kept));
   }
-  parts_.mesh.send(call->link, std::move(done));
+  parts_.mesh.send(call->link, std::move(call->done));
 }
 
 void Worker::fail(const RunningRef& call, const Error& why, bool is_interrupted) {
@@ -205,6 +211,7 @@ void Worker::stop(const RunningRef& call) {
 }
 
 bool Worker::withdraw(Running& call) {
+  parts_.engine.runner->add(std::exchange(ready_, {}));
   if (std::exchange(call.missing, 0) == 0) return parts_.engine.runner->withdraw(call);
   --fetching_;
   return true;
@@ -272,6 +279,7 @@ void Worker::on_lost(LinkId link) {
 
 // A call that waits for its arguments will soon need a slot.
 void Worker::report() {
+  parts_.engine.runner->add(std::exchange(ready_, {}));
   Load now = parts_.engine.runner->load();
   now.idle -= static_cast<std::uint32_t>(std::min<std::size_t>(now.idle, fetching_));
   for (auto& [link, owner] : owners_) {

@@ -24,7 +24,7 @@ class Worker {
   explicit Worker(Parts& parts) : parts_(parts) {}
   ~Worker();
 
-  void report();  // Tells owners about idle slots and backlogs.
+  void report();  // Queues the new calls, and tells owners about idle slots and backlogs.
   bool works_for_others() const;
   void return_unstarted();
   void interrupt_others();
@@ -47,7 +47,7 @@ class Worker {
   void fetch_inputs(const RunningRef&);
   void on_input(const RunningRef&, std::size_t index, Result<Payload>);
   void on_started(const RunningRef&);
-  void on_finished(const RunningRef&, Done, std::shared_ptr<StoredValue>);
+  void on_finished(const RunningRef&);
   void fail(const RunningRef&, const Error&, bool is_interrupted);
   void stop(const RunningRef&);
   bool withdraw(Running&);
@@ -57,6 +57,7 @@ class Worker {
   Parts& parts_;
   std::map<LinkId, Owner> owners_;
   std::size_t fetching_ = 0;
+  std::vector<std::shared_ptr<Job>> ready_;  // They are queued together, which wakes a thread once.
   std::vector<RunningRef> progressed_;
 };
 
