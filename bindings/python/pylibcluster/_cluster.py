@@ -14,7 +14,7 @@ from types import TracebackType
 from typing import Any, Callable, Iterable, Iterator, Mapping, ParamSpec, Self, Sequence, TypedDict, TypeVar, Unpack
 
 from pylibcluster._discovery import find_cluster, find_token
-from pylibcluster._errors import InvalidArgument
+from pylibcluster._errors import Closed, InvalidArgument
 from pylibcluster._library import listed
 from pylibcluster._options import check_options
 from pylibcluster._pool import Call, Function, Plan, Pool, Progress
@@ -115,6 +115,9 @@ class Cluster(Executor):
 
     def __init__(self, masters: str | Sequence[str] = (), **options: Unpack[ClusterOptions]) -> None:
         check_options("Cluster()", options, ClusterOptions, "masters")
+        if not isinstance(masters, (int, Iterable)):
+            raise TypeError(f"the first argument is an address, not a {type(masters).__name__}; "
+                            "for a node of this process, write Cluster(node.masters())")
         if isinstance(masters, int):
             raise TypeError(f"the first argument is an address; write Cluster(workers={masters})")
         if options.get("workers", 1) < 1:
@@ -123,6 +126,7 @@ class Cluster(Executor):
         self._options = options
         self._starting = threading.Lock()
         self._pool: Pool | None = None
+        self._process = 0  # It has started the pool.
         numbers = itertools.count()
         # Workers know a function by its number, so equal ones are sent once.
         self._function = functools.lru_cache(FUNCTIONS_MAX)(
@@ -153,7 +157,7 @@ class Cluster(Executor):
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         """Ends the workers after the last call. Without `wait` the program ends only after them."""
-        if self._pool is None:
+        if self._pool is None or self._process != os.getpid():
             return
         self._pool.close(cancel_futures)
         if wait:
@@ -165,7 +169,7 @@ class Cluster(Executor):
 
     def terminate_workers(self) -> None:
         """Ends all workers at once, with the functions that they run."""
-        if self._pool is not None:
+        if self._pool is not None and self._process == os.getpid():
             self._pool.stop()
             self._pool.wait()
 
@@ -184,12 +188,14 @@ class Cluster(Executor):
             self.terminate_workers()
 
     def _start(self) -> Pool:
+        if self._process not in (0, os.getpid()):
+            raise Closed("this object belongs to the parent process; make a new one after fork()", name="closed")
         with self._starting:
             if self._pool is None:
                 if "CLUSTER_IMPORTS_MAIN" in os.environ:
                     raise RuntimeError("a worker imports this program, which would start workers again: put what "
                                        "begins the work below `if __name__ == \"__main__\":`")
-                self._pool = Pool(self._plan())
+                self._pool, self._process = Pool(self._plan()), os.getpid()
                 weakref.finalize(self, self._pool.close, False).atexit = False
             return self._pool
 

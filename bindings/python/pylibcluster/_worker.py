@@ -225,6 +225,17 @@ def fresh_for_each_call(function: Any, data: bytes) -> Any:
     return lambda *given, **named: (unused.pop() if unused else pickle.loads(data))(*given, **named)
 
 
+class MainReader(pickle.Unpickler):
+    """Imports the main script when a pickle names something in it. Even `cloudpickle` does so for some objects."""
+
+    import_main: Callable[[], None]
+
+    def find_class(self, module: str, name: str) -> Any:
+        if module == "__main__":
+            self.import_main()
+        return super().find_class(module, name)
+
+
 class Batch:
     """Calls of one function."""
 
@@ -239,6 +250,7 @@ class Worker:
     def __init__(self, link: Link, setup: dict[str, Any]) -> None:
         self._link = link
         self._setup = setup
+        self._process = os.getpid()
         #: Each function, or the problem with which loading it ended.
         self._functions: dict[int, tuple[Any, bytes]] = {}
         self._batches: queue.SimpleQueue[Optional[Batch]] = queue.SimpleQueue()  # None: no more.
@@ -354,8 +366,13 @@ class Worker:
     def _call(self, function: Callable[..., Any], arguments: Pickled) -> tuple[bool, Pickled]:
         try:
             given, named = self._loads(arguments)
-            return True, self._dumps(function(*given, **named))
+            result = function(*given, **named)
+            if os.getpid() != self._process:
+                raise SystemExit
+            return True, self._dumps(result)
         except BaseException as problem:
+            if os.getpid() != self._process:  # The function has forked, and its child must not answer.
+                raise
             return False, self._describe(problem)
 
     def _describe(self, problem: BaseException) -> bytes:
@@ -385,9 +402,12 @@ class Worker:
 
     def _loads(self, data: Pickled) -> Any:
         main = self._setup["main"]
-        if main is not None and not self._setup["by_value"] and uses_main(data):
-            self._import_main(*main)
-        return unpickled(data)
+        if main is None or not uses_main(data):
+            return unpickled(data)
+        first, buffers = (data[0], data[1:]) if isinstance(data, list) else (data, [])
+        reader = MainReader(io.BytesIO(first), buffers=buffers)
+        reader.import_main = lambda: self._import_main(*main)
+        return reader.load()
 
     def _import_main(self, source: str, file: str, package: str) -> None:
         """Imports the program's main script as `multiprocessing` does it, under another name."""

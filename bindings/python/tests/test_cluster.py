@@ -88,6 +88,8 @@ def test_an_embedded_node_runs_functions_without_the_program(with_agent, monkeyp
         monkeypatch.setenv("PATH", "")
         monkeypatch.delenv("CLUSTER_PROGRAM", raising=False)
         assert await asyncio.to_thread(use, node.masters()) == 99
+        with pytest.raises(TypeError, match=r"write Cluster\(node.masters\(\)\)"):
+            cluster.Cluster(node)
 
     with_agent(body)
 
@@ -212,6 +214,36 @@ def test_workers_run_one_version_of_a_module_that_is_saved_meanwhile(up, tmp_pat
     (tmp_path / "model.py").write_text("def text(): return 'imported'")
     (tmp_path / "imported_later.py").write_text("TEXT = 'first'")
     assert run_script(tmp_path, EDITING_SCRIPT).stdout == "imported first\n"
+
+
+FORKING_SCRIPT = """
+import functools, os, sys
+from pylibcluster import Closed, Cluster
+
+@functools.cache
+def fibonacci(n):
+    return n if n < 2 else fibonacci(n - 1) + fibonacci(n - 2)
+
+def forks(ends):
+    if child := os.fork():
+        return os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
+    return ends(7)
+
+if __name__ == "__main__":
+    with Cluster(workers=1) as cluster:
+        print(cluster.submit(fibonacci, 80).result(), *cluster.map(forks, [sys.exit, abs]), flush=True)
+        if os.fork() == 0:
+            try:
+                cluster.submit(abs, 1)
+            except Closed:
+                sys.exit(5)
+        print(os.waitstatus_to_exitcode(os.wait()[1]), cluster.submit(abs, -1).result())
+"""
+
+
+def test_a_cached_function_runs_and_forked_children_take_no_part(up, tmp_path):
+    done = run_script(tmp_path, FORKING_SCRIPT)
+    assert done.stdout == "23416728348467685 7 0\n5 1\n", done.stderr
 
 
 def test_a_script_that_workers_cannot_import_is_told_so(up, tmp_path):
