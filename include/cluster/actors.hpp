@@ -10,8 +10,8 @@
 //   Future<int> frames = films["holiday"].submit(&Film::add, tile);
 //
 // An actor begins as `T{}`. Its methods run one at a time, and those from one copy in the order of
-// their submission. They are like functions (cluster/functions.hpp), but no coroutines, and must
-// not wait for a call of their own actor.
+// their submission. They are like functions (cluster/functions.hpp), but no coroutines, and a wait
+// for a call of their own actor fails with `would_deadlock`.
 //
 // The state is saved in the registry before a call is answered. A call with a value has had exactly
 // one effect on it, also across the loss of any copy; its method may have run more often. What a
@@ -115,8 +115,8 @@ class Actors {
                    {std::move(name), {entry_of(std::move(methods))...}, shape_of<T>(), load, save},
                    options);
   }
-  // The same without saving: calls are much faster, and an actor begins anew if its copy is lost
-  // or leaves.
+  // The same without saving: calls are much faster, and an actor begins anew if its shard moves.
+  // The next calls of each copy that has used it then fail with `result_lost`.
   template <class... Pointer>
   static Result<Actors> open_unsaved(const Functions& functions, std::string name,
                                      const ActorOptions& options, Method<Pointer>... methods) {

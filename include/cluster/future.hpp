@@ -112,7 +112,7 @@ class Future {
   // those that have it as an argument. A running function stops only if it checks `Call::cancel`.
   void cancel() const { cluster_detail::cancel(state_); }
   // Calls the observer where the runtime delivers, with the latest value of `Call::progress`, at
-  // most ten times a second. Calls with a key and actors report none.
+  // most ten times a second. Calls with a key and actors report none. It must not throw.
   void on_progress(std::function<void(double)> observer) const {
     cluster_detail::on_progress(state_, std::move(observer));
   }

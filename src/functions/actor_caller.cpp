@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 
 #include "functions/parts.hpp"
 
@@ -10,6 +11,8 @@ namespace {
 
 constexpr std::size_t batch_calls_max = 256;
 constexpr std::size_t batch_bytes_max = 1 << 20;
+constexpr int batch_attempts_max = 4;  // A method may crash its process.
+constexpr Duration hostless_time_max = std::chrono::seconds(30);
 constexpr Duration first_batch_timeout = std::chrono::years(1);
 
 bool may_repeat(const Error& error) {
@@ -55,6 +58,7 @@ void ActorCaller::send() {
 
 void ActorCaller::send_batch(const Name& name, Line& line) {
   Batch batch{name.first, parts_.engine.copy, parts_.engine.next_number()};
+  if (const auto known = tokens_.find(name); known != tokens_.end()) batch.token = known->second;
   std::size_t size = 0;
   for (auto at = line.calls.begin();
        at != line.calls.end() && batch.calls.size() < batch_calls_max && size < batch_bytes_max;) {
@@ -74,37 +78,64 @@ void ActorCaller::send_batch(const Name& name, Line& line) {
   line.in_flight = batch.calls.size();
   line.batch = Bytes(encode_value(batch));
   line.sent_at = parts_.engine.host.now();
+  line.losses = 0;
+  line.stop = {};
+  watch(name);
   call(name, first_batch_timeout);
+}
+
+// A method may take any time, but a call does not wait for ever for a copy that may host its actor.
+void ActorCaller::watch(const Name& name) {
+  lines_.at(name).watch = parts_.engine.loop->after(hostless_time_max, [this, name] {
+    const LateKind& kind = kinds_.at(name.first);
+    const WorkStatus status = kind->status();
+    if (kind->owner(name.second).state != PieceOwner::State::waiting || status.waits.empty())
+      return watch(name);
+    lines_.at(name).obstacle = "no copy can host the actor's shard: " + status.waits.front().why;
+    lines_.at(name).stop.request_stop();
+  });
 }
 
 void ActorCaller::call(const Name& name, Duration timeout) {
   LateKind& kind = kinds_.at(name.first);
   kind.declare(parts_);
+  const Line& line = lines_.at(name);
   parts_.engine.loop->then(
-      kind->call(name.second, actor_handler, lines_.at(name).batch, {.timeout = timeout}),
+      parts_.closed
+          ? Op<Bytes>::ready(*parts_.closed)
+          : kind->call(name.second, actor_handler, line.batch, {timeout, line.stop.get_token()}),
       [this, name](const Result<Bytes>& response) { on_response(name, response); });
+}
+
+bool ActorCaller::repeats(Line& line, const Error& why) const {
+  if (why.code == Errc::unreachable && ++line.losses >= batch_attempts_max) return false;
+  const auto is_done = [](const auto& call) { return call.second.state->is_done(); };
+  return may_repeat(why) && !parts_.closed &&
+         parts_.engine.host.now() + tick_interval < line.sent_at + batch_repetition_time &&
+         !std::ranges::all_of(line.calls | std::views::take(line.in_flight), is_done);
 }
 
 void ActorCaller::on_response(const Name& name, const Result<Bytes>& response) {
   Line& line = lines_.at(name);
-  const Duration left =
-      line.sent_at + batch_repetition_time - parts_.engine.host.now() - tick_interval;
-  if (!response && may_repeat(response.error()) && left > Duration()) {
+  if (!response && repeats(line, response.error())) {
     parts_.engine.loop->after(tick_interval,
                               [this, name, until = line.sent_at + batch_repetition_time] {
                                 call(name, std::max(until - parts_.engine.host.now(), Duration(1)));
                               });
     return;
   }
-  auto endings = response ? decode_value<std::vector<Ending>>(response->view()) : response.error();
-  if (endings && (endings->empty() || endings->size() > line.in_flight))
-    endings = Error{Errc::protocol, "an actor has answered other calls"};
-  for (std::size_t i = 0; i < (endings ? endings->size() : line.in_flight); ++i) {
+  parts_.engine.loop->cancel(line.watch);
+  auto got = response ? decode_value<BatchResponse>(response->view()) : response.error();
+  if (!got && line.stop.stop_requested()) got = Error{Errc::unreachable, line.obstacle};
+  if (got && (got->endings.empty() || got->endings.size() > line.in_flight))
+    got = Error{Errc::protocol, "an actor has answered other calls"};
+  if (got && got->token != 0) tokens_[name] = got->token;
+  for (std::size_t i = 0; i < (got ? got->endings.size() : line.in_flight); ++i) {
     const auto held = line.calls.extract(line.calls.begin());
     line.places.erase(held.mapped().state->number);
     held.mapped().future.complete(
-        endings ? (*endings)[i].result()
-                : Error{endings.error().code, endings.error().context, Outcome::maybe});
+        got ? got->endings[i].result()
+            : Error{got.error().code, got.error().context, Outcome::maybe});
   }
   line.in_flight = 0;
   line.batch = {};

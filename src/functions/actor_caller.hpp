@@ -4,10 +4,9 @@
 
 #include <chrono>
 #include <cstdint>
-#include <deque>
 #include <map>
-#include <optional>
 #include <set>
+#include <stop_token>
 #include <string>
 #include <utility>
 #include <vector>
@@ -46,16 +45,23 @@ class ActorCaller {
     std::size_t in_flight = 0;
     Bytes batch;
     Time sent_at;
+    int losses = 0;
+    Loop::Timer watch{};
+    std::stop_source stop{std::nostopstate};
+    std::string obstacle{};  // Says why the call was stopped.
   };
 
   void send_batch(const Name&, Line&);
   void call(const Name&, Duration timeout);
+  void watch(const Name&);
+  bool repeats(Line&, const Error& why) const;
   void on_response(const Name&, const Result<Bytes>&);
 
   Parts& parts_;
   std::map<std::string, LateKind> kinds_;
   std::map<Name, Line> lines_;
   std::set<Name> changed_;
+  std::map<Name, std::uint64_t> tokens_;  // Of the unsaved actors that have answered.
   std::uint64_t reserved_ = 0;
 };
 

@@ -5,6 +5,7 @@
 #include <functional>
 #include <ranges>
 
+#include "base/bytes/sha256.hpp"
 #include "functions/parts.hpp"
 
 namespace cluster::functions {
@@ -13,10 +14,6 @@ namespace {
 // A batch ends with the call whose results reach this size. A row keeps as much of earlier results.
 constexpr std::size_t batch_results_max = 64 << 10;
 constexpr std::size_t loaded_actors_max = 10'000;  // Further saved ones are read for each round.
-
-std::string row_key(const cluster_detail::ActorType& type, const std::string& name) {
-  return "functions/actors/" + type.name + "/" + name;
-}
 
 std::size_t size_of(const Ending& ending) {
   return 8 + ending.data.size() + (ending.failure ? ending.failure->context.size() : 0);
@@ -46,12 +43,15 @@ class ActorHost::Round final : public CallScope {
         name_(actor->name),
         actor_(actor) {
     rank = of.new_family();
+    subject = short_sha256(actor_key(type_->name, name_));
     for (Request& request : actor->running) batches_.push_back(std::move(request.batch));
   }
 
   void run() override {
     try {
       result = run_batches();
+    } catch (const Exception& thrown) {
+      result = thrown.error();
     } catch (const std::exception& thrown) {
       result = Error{Errc::failed, "cannot make or save the actor: " + std::string(thrown.what())};
     }
@@ -70,7 +70,7 @@ class ActorHost::Round final : public CallScope {
   }
 
   Memory memory;
-  std::vector<Bytes> responses;
+  std::vector<std::vector<Ending>> responses;
   Result<Bytes> result = Bytes();  // The row, if it is saved.
 
  private:
@@ -81,21 +81,33 @@ class ActorHost::Round final : public CallScope {
         return Error{Errc::unsupported, "the actor \"" + name_ + "\" was saved as " + row.shape +
                                             ", and this build has " + type_->shape};
       }
-      auto object = type_->load(row.shape.empty() ? nullptr : &row.state);
-      if (!object) return std::move(object).error();
-      memory.object = *std::move(object);
+      restore();
     }
     const auto now = engine->host.wall_now().time_since_epoch();
-    for (const Batch& batch : batches_)
-      responses.emplace_back(encode_value(endings_of(batch, now)));
+    const auto callers = type_->save ? row.callers : std::vector<ActorRow::Caller>();
+    for (const Batch& batch : batches_) responses.push_back(endings_of(batch, now));
+    if (type_->save && !keep_state()) {
+      // Once more, to find the calls that are to blame.
+      restore();
+      row.callers = callers;
+      saves_each_ = true;
+      for (auto&& [response, batch] : std::views::zip(responses, batches_))
+        response = endings_of(batch, now);
+    }
     shrink(row.callers, now);
-    if (!type_->save) return Bytes();
-    row.shape = type_->shape;
-    row.state = Bytes(type_->save(memory.object.get()));
-    if (row.state.size() > saved_value_size_max)
-      return Error{Errc::too_large,
-                   "the state of the actor \"" + name_ + "\" would exceed 512 KiB"};
-    return Bytes(encode_value(row));
+    return type_->save ? Bytes(encode_value(row)) : Bytes();
+  }
+
+  void restore() {
+    memory.object = type_->load(memory.row.shape.empty() ? nullptr : &memory.row.state).value();
+  }
+
+  bool keep_state() {  // Returns false if it is too large.
+    Bytes state(type_->save(memory.object.get()));
+    if (state.size() > saved_value_size_max) return false;
+    memory.row.shape = type_->shape;
+    memory.row.state = std::move(state);
+    return true;
   }
 
   std::vector<Ending> endings_of(const Batch& batch, std::chrono::milliseconds now) {
@@ -132,6 +144,11 @@ class ActorHost::Round final : public CallScope {
     }
     auto ended =
         *invoke(method->body, self(), arguments_of(*engine, call.inputs), memory.object.get());
+    if (saves_each_ && !keep_state()) {
+      restore();
+      return Ending::of(
+          Error{Errc::too_large, "the state of the actor \"" + name_ + "\" would exceed 512 KiB"});
+    }
     if (ended && ended->size() > inline_arguments_size_max)
       ended = Error{Errc::too_large, "the method has run, but its result exceeds 128 MiB"};
     if (ended) return {.data = Bytes(*std::move(ended))};
@@ -143,6 +160,7 @@ class ActorHost::Round final : public CallScope {
   const std::string name_;
   const std::weak_ptr<Actor> actor_;
   std::vector<Batch> batches_;
+  bool saves_each_ = false;
 };
 
 ActorHost::~ActorHost() {
@@ -158,8 +176,19 @@ void ActorHost::serve(IncomingCall call, Promise<Bytes> end) {
   const auto type = types_.find(batch->type);
   if (type == types_.end() || call.cancel().stop_requested())
     return end.complete(Error{Errc::fenced, "this copy does not host the actor now"});
+  const std::uint64_t token = call.token().value();
+  if (batch->token != 0 && batch->token != token) {
+    const Error lost{Errc::result_lost,
+                     "the unsaved actor \"" + call.key() +
+                         "\" has lost its state with its shard; later calls find it new",
+                     Outcome::maybe};
+    return end.complete(Bytes(
+        encode_value(BatchResponse{token, std::vector(batch->calls.size(), Ending::of(lost))})));
+  }
   ActorRef& actor = actors_[{batch->type, call.key()}];
-  if (!actor) actor = std::make_shared<Actor>(type->second, call.key(), call.piece());
+  if (!actor)
+    actor = std::make_shared<Actor>(type->second, call.key(), call.piece(),
+                                    type->second->save ? 0 : token);
   actor->waiting.push_back({*std::move(batch), std::move(end)});
   go_on(auto(actor));
 }
@@ -175,7 +204,8 @@ void ActorHost::go_on(const ActorRef& actor) {
 void ActorHost::read(const ActorRef& of) {
   Engine& engine = parts_.engine;
   engine.loop->then(
-      engine.registry->get(row_key(*of->type, of->name), {.space = engine.work_options.space}),
+      engine.registry->get(actor_key(of->type->name, of->name),
+                           {.space = engine.work_options.space}),
       [this, weak = std::weak_ptr(of)](const Result<std::optional<KeyValue>>& stored) {
         const ActorRef actor = weak.lock();
         if (!actor) return;
@@ -197,10 +227,10 @@ void ActorHost::on_ran(const ActorRef& of, Round& round) {
     for (Request& request : std::exchange(of->running, {})) request.end.complete(round.result);
   }
   for (auto&& [request, response] : std::views::zip(of->running, round.responses))
-    request.response = response;
+    request.response = Bytes(encode_value(BatchResponse{of->token, std::move(response)}));
   if (!of->type->save) return answer(of);
   Engine& engine = parts_.engine;
-  const std::string key = row_key(*of->type, of->name);
+  const std::string key = actor_key(of->type->name, of->name);
   Transaction write{.when = {Compare::to_modified(key, Compare::Is::equal, *of->revision)},
                     .then = {PutKey{key, *round.result}}};
   engine.loop->then(

@@ -45,6 +45,7 @@ class ActorHost {
     ActorTypeRef type;
     std::string name;
     std::uint32_t piece = 0;
+    std::uint64_t token = 0;             // See `BatchResponse`.
     std::optional<Revision> revision{};  // None until its row is read.
     Memory memory{};
     std::vector<Request> waiting{};

@@ -12,9 +12,15 @@ namespace {
 
 constexpr Duration window_time = std::chrono::milliseconds(10);
 constexpr Duration::rep window_per_slot_max = 512;
+constexpr int shunned_ticks_max = std::chrono::seconds(10) / tick_interval;
 constexpr int unserved_ticks_max = std::chrono::seconds(30) / tick_interval;
 
 }  // namespace
+
+Error out_of_attempts(const std::string& name, const Error& last) {
+  return {last.code, "\"" + name + "\" has used all its attempts; the last: " + last.context,
+          Outcome::maybe};
+}
 
 // The order of a hash table would differ between builds, and so would a simulation.
 Dispatcher::~Dispatcher() {
@@ -45,6 +51,11 @@ void Dispatcher::cancel(CallNumber number) {
   forget(found->second);
 }
 
+void Dispatcher::end_patience(CallNumber number) {
+  if (const auto found = calls_.find(number); found != calls_.end())
+    found->second.order.is_patient = false;
+}
+
 void Dispatcher::dispatch() {
   for (auto at = queued_.begin(); at != queued_.end();) {
     auto& queue = (*at)->second.queue;
@@ -68,29 +79,41 @@ bool Dispatcher::can_run(const Helper& helper, Groups::iterator group) {
          (state.needs.empty() || helper.resources.contains(state.needs));
 }
 
-// A leaving copy still runs its own calls if no other can.
-bool Dispatcher::is_served(Groups::iterator group) const {
-  return std::ranges::any_of(helpers_ | std::views::values, [group](const Helper& helper) {
-    return !helper.offer->is_leaving && can_run(helper, group);
+bool Dispatcher::is_willing(const Helper& helper) {
+  return !helper.offer->is_leaving && helper.shunned_ticks == 0;
+}
+
+// A leaving copy still runs its own calls.
+bool Dispatcher::is_served(Groups::iterator group, bool by_willing) const {
+  return std::ranges::any_of(helpers_, [&](const auto& one) {
+    const auto& [link, helper] = one;
+    const bool counts =
+        by_willing ? is_willing(helper) : !helper.offer->is_leaving || Mesh::is_own(link);
+    return counts && can_run(helper, group);
   });
 }
 
+// A loss also counts for the calls that have not started, so a last attempt does not queue.
+bool Dispatcher::has_room(LinkId link, const Helper& helper, const OwnCall& call) const {
+  const auto& [kind, group] = *call.group;
+  const auto sent = group.sent.find(link);
+  if (sent == group.sent.end() || sent->second < helper.offer->slots) return true;
+  if (call.losses + 1 >= call.order.recipe->attempts_max) return false;
+  const auto mean = mean_times_.find(kind.function);
+  const Duration::rep wanted = mean == mean_times_.end() ? 0 : window_time / mean->second;
+  const auto per_slot =
+      static_cast<std::size_t>(std::clamp<Duration::rep>(wanted, 2, window_per_slot_max));
+  return helper.load.idle >= kind.slots || sent->second < per_slot * helper.offer->slots;
+}
+
 LinkId Dispatcher::choose(const OwnCall& call) const {
-  const auto mean = mean_times_.find(call.group->first.function);
-  const auto per_slot = static_cast<std::size_t>(
-      mean == mean_times_.end()
-          ? 2
-          : std::clamp<Duration::rep>(window_time / mean->second, 2, window_per_slot_max));
-  const auto& sent = call.group->second.sent;
   LinkId best;
   std::tuple<bool, std::uint64_t, bool, double> best_score;
   for (const auto& [link, helper] : helpers_) {
+    if (!has_room(link, helper, call) || !can_run(helper, call.group)) continue;
+    if (helper.offer->is_leaving && !Mesh::is_own(link)) continue;
+    if (!is_willing(helper) && is_served(call.group, true)) continue;
     const bool is_idle = helper.load.idle >= call.group->first.slots;
-    const auto in_window = sent.find(link);
-    if (!is_idle && in_window != sent.end() && in_window->second >= per_slot * helper.offer->slots)
-      continue;
-    if (!can_run(helper, call.group)) continue;
-    if (helper.offer->is_leaving && (!Mesh::is_own(link) || is_served(call.group))) continue;
     const std::tuple score(is_idle, parts_.owned.bytes_at(helper.offer->copy, *call.order.recipe),
                            is_idle && Mesh::is_own(link),
                            -static_cast<double>(helper.sent.size()) / helper.offer->slots);
@@ -110,18 +133,17 @@ void Dispatcher::send(OwnCall& call, LinkId link) {
   call.link = link;
   call.was_reclaimed = false;
   if (order.future) order.future->is_sent = true;
-  parts_.mesh.send(link, Run{order.number, order.rank, !order.future, order.recipe});
+  parts_.mesh.send(link, Run{order.number, order.rank, !order.future, order.subject, order.recipe});
 }
 
 void Dispatcher::steal() {
-  const auto thief = [this](Groups::iterator group) {
-    return std::ranges::any_of(helpers_ | std::views::values, [group](const Helper& helper) {
-      return helper.load.idle >= group->first.slots && !helper.offer->is_leaving &&
-             can_run(helper, group);
-    });
+  // Any other rule than that of `choose` could send a call back and forth for ever.
+  const auto has_thief = [this](const OwnCall& call) {
+    const LinkId link = choose(call);
+    return link && link != call.link && helpers_.at(link).load.idle >= call.group->first.slots;
   };
   if (std::ranges::none_of(helpers_ | std::views::values, [](const Helper& helper) {
-        return helper.load.idle > 0 && !helper.offer->is_leaving;
+        return helper.load.idle > 0 && is_willing(helper);
       }))
     return;
   for (auto& [link, victim] : helpers_) {
@@ -129,7 +151,7 @@ void Dispatcher::steal() {
     Reclaim reclaim;
     for (const CallNumber number : victim.sent | std::views::reverse) {
       OwnCall& call = calls_.at(number);
-      if (call.was_reclaimed || !thief(call.group)) continue;
+      if (call.was_reclaimed || !has_thief(call)) continue;
       call.was_reclaimed = true;
       reclaim.numbers.push_back(number);
       if (2 * reclaim.numbers.size() + victim.offer->slots >= victim.sent.size()) break;
@@ -175,7 +197,11 @@ void Dispatcher::on(LinkId link, const Done& done) {
     return;
   }
   const Result<Bytes> result = done.ending.result();
-  if (!result && done.is_interrupted) return retry(*call, result.error());
+  if (!result && done.is_interrupted) {
+    helpers_.at(link).shunned_ticks = shunned_ticks_max;
+    parts_.want_tick();
+    return retry(*call, result.error());
+  }
   const Duration took = std::clamp<Duration>(done.took, Duration(1), window_time);
   Duration& mean = mean_times_.try_emplace(call->group->first.function, took).first->second;
   mean = (7 * mean + took) / 8;
@@ -206,10 +232,13 @@ void Dispatcher::on_lost(LinkId link, const Error& why) {
 }
 
 void Dispatcher::on_tick() {
+  for (Helper& helper : helpers_ | std::views::values) {
+    if (helper.shunned_ticks > 0 && --helper.shunned_ticks > 0) parts_.want_tick();
+  }
   std::vector<CallNumber> unserved;
   for (const Groups::iterator group : queued_) {
     int& ticks = group->second.unserved_ticks;
-    ticks = is_served(group) ? 0 : ticks + 1;
+    ticks = is_served(group, false) ? 0 : ticks + 1;
     if (ticks < unserved_ticks_max) continue;
     ticks = 0;
     unserved.append_range(group->second.queue);
@@ -244,14 +273,13 @@ void Dispatcher::queue_first(OwnCall& call) {
 
 void Dispatcher::retry(OwnCall& call, const Error& why) {
   const Recipe& recipe = *call.order.recipe;
-  if (++call.losses < recipe.attempts_max) {
-    ++parts_.engine.counts.retried;
-    return queue_first(call);
+  if (call.order.subject != 0) {
+    call.order.future->is_interrupted = true;
+    return end(call, why);
   }
-  end(call, Error{Errc::unreachable,
-                  "\"" + recipe.name + "\" has used its " + std::to_string(recipe.attempts_max) +
-                      " attempts; the last: " + why.context,
-                  Outcome::maybe});
+  if (++call.losses >= recipe.attempts_max) return end(call, out_of_attempts(recipe.name, why));
+  ++parts_.engine.counts.retried;
+  queue_first(call);
 }
 
 void Dispatcher::end(OwnCall& call, const Result<Bytes>& result) {

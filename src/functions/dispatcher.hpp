@@ -18,13 +18,17 @@
 
 namespace cluster::functions {
 
+Error out_of_attempts(const std::string& name, const Error& last);
+
 class Dispatcher {
  public:
   struct Order {
     CallNumber number = 0;
     Rank rank{};
     RecipeRef recipe{};
-    Completer future{};       // None: `OwnedValues` has lost the result.
+    Completer future{};  // None: `OwnedValues` has lost the result.
+    // For a keyed call: its owner counts the attempts, and this names the call to itself.
+    std::uint64_t subject = 0;
     bool is_patient = false;  // It waits without limit for a copy that can run it.
   };
 
@@ -33,6 +37,7 @@ class Dispatcher {
 
   void begin(Order);
   void cancel(CallNumber);
+  void end_patience(CallNumber);
   void dispatch();
 
   void on(LinkId, const Offer&);
@@ -76,11 +81,14 @@ class Dispatcher {
     Resources resources{};
     Load load{};
     bool is_asked = false;  // A `Reclaim` is not answered yet.
+    int shunned_ticks = 0;  // It has interrupted a call, perhaps because its disk is full.
     std::set<CallNumber> sent{};
   };
 
   static bool can_run(const Helper&, Groups::iterator);
-  bool is_served(Groups::iterator) const;
+  static bool is_willing(const Helper&);
+  bool is_served(Groups::iterator, bool by_willing) const;
+  bool has_room(LinkId, const Helper&, const OwnCall&) const;
   LinkId choose(const OwnCall&) const;
   void send(OwnCall&, LinkId);
   void steal();

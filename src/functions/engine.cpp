@@ -124,7 +124,10 @@ Result<void> Engine::open() {
   const auto on_rows = [self = shared_from_this()] {
     self->soon([](Parts& parts) { parts.on_rows(); });
   };
-  keeper_of(*work).extend({on_rows, leave});
+  const auto on_closed = [self = shared_from_this()](const Error& why) {
+    self->soon([why](Parts& parts) { parts.on_closed(why); });
+  };
+  keeper_of(*work).extend({on_rows, on_closed, leave});
   return {};
 }
 

@@ -55,7 +55,10 @@ FutureRef submit_call(const ScopeRef& scope, SignatureRef signature, const Submi
       signature->name, signature->id, scope->engine->work_options.version, options.attempts_max,
       options.slots, options.needs.empty() ? "" : options.needs.to_string(), options.time_limit);
   functions::Submission how{.is_detached = !options.key.empty(), .timeout = options.timeout};
-  if (how.is_detached) how.size_max = saved_value_size_max;
+  if (how.is_detached) {
+    how.size_max = saved_value_size_max;
+    how.subject = short_sha256(functions::result_key(options.key));
+  }
   how.on_ready = [recipe = std::move(recipe), rank, key = options.key](
                      Parts& parts, Completer future, std::vector<Input> inputs) {
     recipe->inputs = std::move(inputs);
@@ -119,9 +122,12 @@ FutureRef submit_method(const ScopeRef& scope, const ActorTypeRef& type, std::st
                                                    std::vector<Input> inputs) {
     parts.actor_caller.fill(name, std::move(future), {method, std::move(inputs)});
   };
-  return functions::submit(
-      scope, std::move(arguments),
-      {.is_detached = true, .timeout = timeout, .on_begun = reserve, .on_ready = fill});
+  return functions::submit(scope, std::move(arguments),
+                           {.is_detached = true,
+                            .timeout = timeout,
+                            .subject = short_sha256(functions::actor_key(name.first, name.second)),
+                            .on_begun = reserve,
+                            .on_ready = fill});
 }
 
 const Payload& Inputs::value() {

@@ -15,6 +15,9 @@ namespace {
 // Calls `done` once, on any thread: with the payload, or when the waiting call is cancelled.
 void load_unless_cancelled(const FutureRef& state, const CallScope* waiting, OnPayload done) {
   if (waiting == nullptr) return functions::load(state).then(std::move(done));
+  if (waiting->subject != 0 && waiting->subject == state->subject && !state->is_done())
+    return done(
+        Error{Errc::would_deadlock, "a call waits for its own key or actor", Outcome::maybe});
   struct Wait {
     void end(Result<Payload> result) {
       if (!has_ended.exchange(true)) std::exchange(done, nullptr)(std::move(result));
@@ -57,7 +60,8 @@ FutureRef first_done(const std::vector<FutureRef>& states) {
 }
 
 std::optional<Result<Payload>> payload_if_here(const FutureRef& state) {
-  if (!state) return Error{Errc::invalid_argument, "this future belongs to no call"};
+  if (!state)
+    return Error{Errc::invalid_argument, "this future belongs to no call, or to an empty list"};
   if (state->is_done()) {
     if (!state->answer()) return state->answer().error();
     if (!state->answer()->ref) return Payload{.small = state->answer()->data};

@@ -52,8 +52,11 @@ class FutureState : public std::enable_shared_from_this<FutureState> {
 
   const std::shared_ptr<functions::Engine> engine;
   const functions::CallNumber number;
+  // A hash of its key or its actor, or 0. A call with the same subject cannot wait for it.
+  std::atomic<std::uint64_t> subject = 0;
   std::atomic<bool> is_sent = false;
-  std::atomic<bool> pins_value = false;  // Its answer is a value of this copy.
+  std::atomic<bool> is_interrupted = false;  // A keyed call has failed with its copy.
+  std::atomic<bool> pins_value = false;      // Its answer is a value of this copy.
 
  private:
   friend class CallScope;
@@ -93,6 +96,7 @@ class CallScope : public functions::Job {
 
   const std::shared_ptr<functions::Engine> engine;
   const bool is_call;
+  std::uint64_t subject = 0;
 
  private:
   friend class FutureState;

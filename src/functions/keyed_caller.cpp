@@ -9,11 +9,12 @@
 namespace cluster::functions {
 
 KeyedCaller::KeyedCaller(Parts& parts)
-    : parts_(parts), kind_(parts.engine.work->kind(keyed_kind), keyed_spec) {}
+    : parts_(parts), kind_(parts.engine.work->kind(work::keyed_calls_kind), keyed_spec) {}
 
 void KeyedCaller::begin(Completer future, std::string key, RecipeRef recipe) {
   const bool is_cancelled = future->is_done() && future->answer().error().code == Errc::cancelled;
   if (future->is_done() && !is_cancelled) return;
+  if (parts_.closed) return future.complete(*parts_.closed);
   const CallNumber number = future->number;
   Asked asked{{number, std::move(key), is_cancelled, std::move(recipe)}, std::move(future)};
   send(calls_.emplace(number, std::move(asked)).first->second);
@@ -66,6 +67,11 @@ void KeyedCaller::on(LinkId link, const KeyedNews& news) {
   } else {
     wait(asked);
   }
+}
+
+void KeyedCaller::on_closed() {
+  for (const auto& [number, asked] : std::exchange(calls_, {}))
+    asked.future.complete(*parts_.closed);
 }
 
 void KeyedCaller::on_lost(LinkId link) {

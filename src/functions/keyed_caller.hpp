@@ -24,6 +24,7 @@ class KeyedCaller {
 
   void on(LinkId, const KeyedNews&);
   void on_lost(LinkId);
+  void on_closed();
 
  private:
   struct Asked {

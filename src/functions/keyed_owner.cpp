@@ -1,5 +1,6 @@
 #include "functions/keyed_owner.hpp"
 
+#include <algorithm>
 #include <ranges>
 #include <vector>
 
@@ -31,10 +32,12 @@ Result<void> KeyedOwner::provide() {
   const auto start = [own = engine.shared_from_this()](const Piece& piece) {
     own->soon([piece](Parts& parts) { parts.keyed_owner.start(piece); });
   };
-  const auto stop = [own = engine.shared_from_this()](const Piece& piece, StopReason) {
-    own->soon([piece](Parts& parts) { parts.keyed_owner.stop(piece); });
+  const auto stop = [own = engine.shared_from_this()](const Piece& piece, StopReason why) {
+    own->soon(
+        [piece, why](Parts& parts) { parts.keyed_owner.stop(piece, why != StopReason::lost); });
   };
-  auto kind = engine.work->provide(keyed_kind, LateKind::undeclared(keyed_spec), {start, stop});
+  auto kind =
+      engine.work->provide(work::keyed_calls_kind, LateKind::undeclared(keyed_spec), {start, stop});
   return kind ? Result<void>() : kind.error();
 }
 
@@ -70,40 +73,71 @@ void KeyedOwner::start(const Piece& piece) {
           [this](const ShardRef& shard, Result<Fence> fence) {
             if (!fence) return shard->piece.failed(fence.error().message()), stop(shard->piece);
             shard->fence = *std::move(fence);
-            adopt(shard, KeyRange::prefix(open_prefix(shard->piece)));
+            adopt(shard, KeyRange::prefix(open_prefix(shard->piece)), false);
           });
 }
 
-void KeyedOwner::adopt(const ShardRef& of, const KeyRange& range) {
+void KeyedOwner::adopt(const ShardRef& of, const KeyRange& range, bool was_handed_over) {
   const auto read = [&engine = parts_.engine, range](const Shard&) {
     return engine.registry->range(range, {}, {.space = engine.work_options.space});
   };
-  persist(of, read, [this, range](const ShardRef& shard, const Result<RangeResult>& rows) {
-    if (!rows) return shard->piece.failed(rows.error().message()), stop(shard->piece);
-    for (const KeyValue& row : rows->keys) {
-      auto recipe = decode_value<RecipeRef>(row.value.view());
-      if (!recipe) continue;  // The next request for its key replaces it.
-      const std::string key = row.key.substr(open_prefix(shard->piece).size());
-      shard->calls.emplace(key, OpenCall{*recipe, digest_of(**recipe)});
-      run(shard, key, true);
-    }
-    if (rows->has_more) return adopt(shard, range.after(rows->keys.back().key));
-    shard->is_ready = true;
-    shard->piece.ready();
+  persist(of, read,
+          [this, range, was_handed_over](const ShardRef& shard, const Result<RangeResult>& rows) {
+            if (!rows) return shard->piece.failed(rows.error().message()), stop(shard->piece);
+            const std::string prefix = open_prefix(shard->piece);
+            if (!rows->keys.empty() && rows->keys.front().key == prefix) {
+              const auto erase = [prefix](Shard& own) {
+                return own.fence->write({DeleteKeys{KeyRange::key(prefix)}});
+              };
+              return persist(shard, erase,
+                             [this, rest = range.after(prefix)](const ShardRef& own,
+                                                                const Result<bool>& erased) {
+                               adopt(own, rest, erased.has_value());
+                             });
+            }
+            for (const KeyValue& row : rows->keys) {
+              auto recipe = decode_value<RecipeRef>(row.value.view());
+              if (!recipe) continue;  // The next request for its key replaces it.
+              const std::string key = row.key.substr(prefix.size());
+              shard->calls.emplace(
+                  key, OpenCall{.recipe = *recipe, .digest = digest_of(**recipe), .has_run = true});
+              was_handed_over
+                  ? run(shard, key)
+                  : retry(shard, key, {Errc::unreachable, "the copy that owned its key was lost"});
+            }
+            if (rows->has_more)
+              return adopt(shard, range.after(rows->keys.back().key), was_handed_over);
+            shard->is_ready = true;
+            shard->piece.ready();
+          });
+}
+
+void KeyedOwner::stop(const Piece& piece, bool hands_over) {
+  const auto found = shards_.find(piece.number());
+  if (found == shards_.end() || found->second->piece.token() != piece.token())
+    return piece.stopped();
+  const ShardRef shard = shards_.extract(found).mapped();
+  for (const OpenCall& call : shard->calls | std::views::values) {
+    if (call.future) call.future->abandon(Errc::cancelled);
+    for (const auto& [link, number] : call.askers | std::views::keys)
+      parts_.mesh.send(link, KeyedNews{number});
+  }
+  if (!hands_over || shard->calls.empty()) return piece.stopped();
+  shard->fence->write({PutKey{open_prefix(piece)}}).then([piece](const Result<bool>&) {
+    piece.stopped();
   });
 }
 
-void KeyedOwner::stop(const Piece& piece) {
-  const auto found = shards_.find(piece.number());
-  if (found != shards_.end() && found->second->piece.token() == piece.token()) {
-    const ShardRef shard = shards_.extract(found).mapped();
-    for (const OpenCall& call : shard->calls | std::views::values) {
-      if (call.future) call.future->abandon(Errc::cancelled);
-      for (const auto& [link, number] : call.askers | std::views::keys)
-        parts_.mesh.send(link, KeyedNews{number});
-    }
+void KeyedOwner::begin_leaving() {
+  for (const ShardRef& shard : shards_ | std::views::values) {
+    for (OpenCall& call : shard->calls | std::views::values) call.delays_leaving = true;
   }
-  piece.stopped();
+}
+
+bool KeyedOwner::delays_leaving() const {
+  return std::ranges::any_of(shards_ | std::views::values, [](const ShardRef& shard) {
+    return std::ranges::any_of(shard->calls | std::views::values, &OpenCall::delays_leaving);
+  });
 }
 
 void KeyedOwner::on(LinkId link, const Keyed& request) {
@@ -122,7 +156,10 @@ void KeyedOwner::on(LinkId link, const Keyed& request) {
     call.is_cancelled = true;
     if (call.future) call.future->abandon(Errc::cancelled);
   }
-  if (call.future) parts_.mesh.send(link, KeyedNews{request.number, true});
+  if (call.future) {
+    parts_.mesh.send(link, KeyedNews{request.number, true});
+    parts_.dispatcher.end_patience(call.future->number);
+  }
   if (is_new) look_up(shard, request.key);
 }
 
@@ -145,11 +182,11 @@ void KeyedOwner::store(const ShardRef& of, const std::string& key) {
   };
   persist(of, write, [this, key](const ShardRef& shard, const Result<bool>& is_new) {
     if (!is_new) return answer(*shard, key, {.ending = Ending::of(is_new.error())});
-    *is_new ? run(shard, key, false) : look_up(shard, key);
+    *is_new ? run(shard, key) : look_up(shard, key);
   });
 }
 
-void KeyedOwner::run(const ShardRef& shard, const std::string& key, bool is_adopted) {
+void KeyedOwner::run(const ShardRef& shard, const std::string& key) {
   Engine& engine = parts_.engine;
   OpenCall& call = shard->calls.at(key);
   for (const auto& [link, number] : call.askers | std::views::keys)
@@ -161,12 +198,27 @@ void KeyedOwner::run(const ShardRef& shard, const std::string& key, bool is_adop
     });
   });
   if (call.is_cancelled) return call.future->abandon(Errc::cancelled);
-  parts_.dispatcher.begin(
-      {call.future->number, engine.new_family(), call.recipe, Completer(call.future), is_adopted});
+  parts_.dispatcher.begin({call.future->number, engine.new_family(), call.recipe,
+                           Completer(call.future), short_sha256(result_key(key)),
+                           call.askers.empty()});
+}
+
+void KeyedOwner::retry(const ShardRef& shard, const std::string& key, const Error& why) {
+  OpenCall& call = shard->calls.at(key);
+  if (call.recipe->attempts_max <= 1)
+    return store_result(shard, key, out_of_attempts(call.recipe->name, why));
+  ++parts_.engine.counts.retried;
+  Recipe next = *call.recipe;
+  --next.attempts_max;
+  call.recipe = {std::make_shared<const Recipe>(std::move(next))};
+  call.has_run = true;
+  store(shard, key);
 }
 
 void KeyedOwner::on_ended(const ShardRef& shard, const std::string& key) {
   const FutureRef& future = shard->calls.at(key).future;
+  if (future->is_interrupted && !future->answer())
+    return retry(shard, key, future->answer().error());
   if (const auto& ended = future->answer();
       ended && ended->ref && ended->ref->size > saved_value_size_max) {
     return store_result(
@@ -182,11 +234,14 @@ void KeyedOwner::on_ended(const ShardRef& shard, const std::string& key) {
 
 // A call that no copy could run leaves no result.
 void KeyedOwner::store_result(const ShardRef& of, const std::string& key, Result<Bytes> result) {
-  const ResultRow row{of->calls.at(key).digest, Ending::of(result)};
+  ResultRow row{of->calls.at(key).digest, Ending::of(result)};
   const std::string open = open_prefix(of->piece) + key;
   std::vector<KeyOperation> changes{DeleteKeys{KeyRange::key(open)}};
-  if (result || result.error().outcome == Outcome::maybe)
+  if (result || result.error().outcome == Outcome::maybe) {
     changes.emplace_back(PutKey{result_key(key), Bytes(encode_value(row))});
+  } else {
+    row.ending.failure->may_have_run = of->calls.at(key).has_run;
+  }
   // The condition fails only if an earlier attempt was applied.
   const auto write = [changes, key](Shard& shard) {
     return shard.fence->write(changes, {Compare::missing(result_key(key))});

@@ -37,7 +37,7 @@ void Mesh::look_at_members() {
   if (!std::exchange(are_members_stale_, false)) return;
   members_.clear();
   for (const WorkMember& member : parts_.engine.work->members())
-    members_[member.name] = std::ranges::contains(member.kinds, keyed_kind);
+    members_[member.name] = std::ranges::contains(member.kinds, work::keyed_calls_kind);
 }
 
 void Mesh::on_rows() {
@@ -47,7 +47,7 @@ void Mesh::on_rows() {
   // A call waits for an absent copy. An open one ends by itself.
   for (const auto& [name, link] : auto(dialed_)) {
     if (!is_own(link) && !peer(link).offer && !members_.contains(name))
-      lose(link, {Errc::unreachable, "it has left"});
+      lose(link, {Errc::unreachable, "the copy \"" + name + "\" has left"});
   }
   for (const auto& [name, has_slots] : members_) {
     if (reaches_all_ && has_slots) reach(name);
@@ -121,14 +121,18 @@ void Mesh::read(LinkId id) {
 void Mesh::on_read(LinkId id, Result<std::optional<Bytes>> got) {
   const auto found = links_.find(id);
   if (found == links_.end()) return;
-  if (!got || !*got) return lose(id, got ? Error{Errc::unreachable, "it has closed"} : got.error());
+  if (!got) return lose(id, got.error());
   Link& link = found->second;
+  const auto named = [&link](const char* what) {
+    return "the copy \"" + link.peer.name + "\" " + what;
+  };
+  if (!*got) return lose(id, {Errc::unreachable, named("has closed")});
   ByteView rest = link.unread.append((*got)->view());
   std::vector<Message> messages;
   const bool is_sound =
       take_messages(rest, messages) &&
       (link.peer.offer || messages.empty() || std::holds_alternative<Offer>(messages.front()));
-  if (!is_sound) return lose(id, {Errc::protocol, "it has broken the protocol of functions"});
+  if (!is_sound) return lose(id, {Errc::protocol, named("has broken the protocol of functions")});
   if (!messages.empty()) std::string(rest).swap(link.unread);
   read(id);
   for (Message& message : messages) deliver(id, std::move(message));
@@ -148,8 +152,7 @@ void Mesh::lose(LinkId id, const Error& why) {
   }
   links_.erase(id);
   unsent_.erase(id);
-  parts_.on_lost(id, {Errc::unreachable, "lost the copy \"" + lost.name + "\": " + why.context,
-                      Outcome::maybe});
+  parts_.on_lost(id, {Errc::unreachable, why.context, Outcome::maybe});
 }
 
 }  // namespace cluster::functions

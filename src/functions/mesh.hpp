@@ -13,14 +13,13 @@
 
 #include "cluster/calls.hpp"
 #include "functions/messages.hpp"
+#include "registry/work/model.hpp"
 
 namespace cluster::functions {
 
 struct Parts;
 
 inline constexpr const char* link_handler = "cluster.functions";
-// Copies that have slots offer this kind of work, whose pieces own the keyed calls.
-inline constexpr const char* keyed_kind = "cluster.functions";
 inline constexpr Duration tick_interval = std::chrono::milliseconds(100);
 
 class Mesh {

@@ -106,8 +106,9 @@ struct Run {
   CallNumber number = 0;
   Rank rank{};
   bool keeps_result = false;  // Even if it is small.
+  std::uint64_t subject = 0;  // See `FutureState`.
   RecipeRef recipe{};
-  CLUSTER_FIELDS(number, rank, keeps_result, recipe)
+  CLUSTER_FIELDS(number, rank, keeps_result, subject, recipe)
 };
 struct Cancel {
   CallNumber number = 0;
@@ -194,7 +195,7 @@ void append_message(ValueWriter&, const Message&);
 // Removes the complete messages from the front of `bytes`. Returns false if one is invalid.
 bool take_messages(ByteView& bytes, std::vector<Message>&);
 
-// The body of a call to an actor. The response has the endings of its first calls.
+// The body of a call to an actor.
 struct Batch {
   struct Entry {
     std::uint64_t method = 0;
@@ -205,7 +206,14 @@ struct Batch {
   std::uint64_t copy = 0;
   std::uint64_t number = 0;
   std::vector<Entry> calls{};
-  CLUSTER_FIELDS(type, copy, number, calls)
+  std::uint64_t token = 0;  // That of the last response.
+  CLUSTER_FIELDS(type, copy, number, calls, token)
+};
+struct BatchResponse {
+  // An unsaved actor has its state only under this token of its piece.
+  std::uint64_t token = 0;
+  std::vector<Ending> endings{};  // Those of the first calls.
+  CLUSTER_FIELDS(token, endings)
 };
 
 }  // namespace cluster::functions

@@ -31,6 +31,11 @@ void Parts::on_rows() {
   actor_caller.on_rows();
 }
 
+void Parts::on_closed(const Error& why) {
+  closed = Error{why.code, why.context, Outcome::maybe};
+  keyed_caller.on_closed();
+}
+
 void Parts::settle() {
   do {
     dispatcher.dispatch();
@@ -40,7 +45,7 @@ void Parts::settle() {
   actor_caller.send();
   mesh.flush();
   if (!leavers_.empty() && !worker.works_for_others() && !held.holds_for_others() &&
-      !keyed_caller.has_unstored())
+      !keyed_caller.has_unstored() && !keyed_owner.delays_leaving())
     end_leaving();
 }
 
@@ -61,6 +66,7 @@ void Parts::leave(Duration timeout, Promise<void> left) {
   is_leaving_ = true;
   mesh.announce();
   worker.return_unstarted();
+  keyed_owner.begin_leaving();
   engine.loop->after(timeout, [this] {
     worker.interrupt_others();
     end_leaving();

@@ -6,6 +6,7 @@
 //   as the owner of shards    KeyedOwner, ActorHost
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "functions/actor_caller.hpp"
@@ -27,6 +28,7 @@ struct Parts {
   void on_message(LinkId, Message);
   void on_lost(LinkId, const Error& why);
   void on_rows();
+  void on_closed(const Error& why);
   void settle();  // Ends a turn: decides, and sends.
   // Asks for one `on_tick` of all parts. They count time in ticks, so a paused process blames
   // nobody.
@@ -35,6 +37,7 @@ struct Parts {
   bool is_leaving() const { return is_leaving_; }
 
   Engine& engine;
+  std::optional<Error> closed;  // Says why keys and actors are out of reach for good.
   Mesh mesh{*this};
   HeldValues held{*this};
   OwnedValues owned{*this};

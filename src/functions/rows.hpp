@@ -15,8 +15,11 @@ namespace cluster::functions {
 inline constexpr std::size_t row_name_max = 1024;  // For keys of calls, and names of actors.
 
 inline std::string result_key(const std::string& key) { return "functions/results/" + key; }
+inline std::string actor_key(const std::string& type, const std::string& name) {
+  return "functions/actors/" + type + "/" + name;
+}
 
-// An open call's row is its `Recipe`.
+// An open call's row is its `Recipe`, with the attempts that remain.
 struct ResultRow {
   std::string digest{};  // Of the function and its arguments.
   Ending ending{};

@@ -18,8 +18,8 @@ struct Waiting {
 };
 
 Error too_large_arguments(const Submission& how) {
-  return {Errc::too_large, "the arguments that travel with this call exceed " +
-                               std::to_string(how.size_max >> 10) + " KiB"};
+  return {Errc::too_large, std::string("the arguments that travel with this call exceed ") +
+                               (how.size_max == saved_value_size_max ? "512 KiB" : "128 MiB")};
 }
 
 void resolve(Parts& parts, std::unique_ptr<Waiting> call) {
@@ -87,6 +87,7 @@ FutureRef submit(const ScopeRef& given, Arguments arguments, Submission how) {
   FutureRef future = given->for_this_thread().admit(size, !how.is_detached);
   if (future->is_done()) return future;
   ++engine->counts.submitted;
+  future->subject = how.subject;
   for (Argument& argument : arguments) {
     if (!how.is_detached && argument.value.small.size() > inline_value_size_max)
       argument.future = put(*engine, std::exchange(argument.value.small, {}));

@@ -72,6 +72,7 @@ class Worker::Running final : public CallScope {
     if (result && (result->size() > inline_value_size_max || order.keeps_result)) {
       auto stored = StoredValue::keep(engine->space, Bytes(*std::move(result)));
       if (stored) kept = *std::move(stored);
+      done.is_interrupted = !stored;
       result = stored ? Result<std::string>("") : stored.error();
     }
     if (result) {
@@ -139,6 +140,7 @@ void Worker::on(LinkId link, const Run& run) {
   const auto call = std::make_shared<Running>(*this, link, run);
   owner->second.calls.emplace_hint(owner->second.calls.end(), run.number, call);
   call->rank = run.rank;
+  call->subject = run.subject;
   call->slots = recipe.slots;
   call->body = engine.catalog.body_of(recipe.function);
   auto needs =
@@ -170,7 +172,7 @@ void Worker::fetch_inputs(const RunningRef& call) {
 }
 
 void Worker::on_input(const RunningRef& call, std::size_t index, Result<Payload> got) {
-  if (!got) return fail(call, got.error(), got.error().code == Errc::unreachable);
+  if (!got) return fail(call, got.error(), got.error().code != Errc::result_lost);
   call->arguments[index].value = *std::move(got);
   if (--call->missing > 0) return;
   --fetching_;

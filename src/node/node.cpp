@@ -2,6 +2,7 @@
 // thread.
 #include "cluster/node.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "agentlib/limits/machine.hpp"
@@ -99,12 +100,22 @@ Result<Work> Node::open_work(WorkOptions options) {
   // The member's id is not known before the cluster has formed.
   if (address.host.empty() || is_wildcard_host(address.host))
     address.host = agentlib::system_hostname();
-  if (options.member.empty()) options.member = to_string(address);
-  auto work = WorkAccess::open(*impl_->registry, std::move(options), std::move(port));
-  if (!work) return work;
-  runtime::run_on_node(impl_->outer, [&] {
-    std::erase_if(impl_->participants, std::mem_fn(&node::Participant::has_ended));
-    impl_->participants.emplace_back(WorkAccess::keeper(*work));
+  Result<Work> work = Error{Errc::closed, "the node's runtime has ended"};
+  runtime::run_on_node(impl_->outer, [&, &others = impl_->participants] {
+    std::erase_if(others, [](const node::Participant& one) {
+      const auto keeper = one.keeper.lock();
+      return !keeper || keeper->is_over();
+    });
+    const auto place = [&options] { return options.space + "/" + options.member; };
+    if (options.member.empty()) {
+      // A second one with the same name would count as a restart of the first, and get its calls.
+      options.member = to_string(address);
+      for (int n = 2; std::ranges::contains(others, place(), &node::Participant::name); ++n)
+        options.member = to_string(address) + "#" + std::to_string(n);
+    }
+    work = WorkAccess::open(*impl_->registry, options, std::move(port));
+    const auto leave = [](WorkKeeper& keeper, const CallOptions& how) { return keeper.leave(how); };
+    if (work) others.push_back({place(), WorkAccess::keeper(*work), leave});
   });
   return work;
 }

@@ -523,7 +523,9 @@ void Node::Impl::leave(Promise<void> promise, Time deadline) {
   // Shards and their calls move first. Those that cannot are told to stop, which is enough here.
   if (!participants.empty()) {
     const Duration time = std::max<Duration>((deadline - outer.now()) / 2, Duration(1));
-    auto left = participants.back().leave({.timeout = time});
+    const auto keeper = participants.back().keeper.lock();
+    auto left =
+        keeper ? participants.back().leave(*keeper, {.timeout = time}) : Op<void>::ready({});
     participants.pop_back();
     return left.then([weak = weak_from_this(), deadline,
                       promise = std::move(promise)](const Result<void>&) mutable {

@@ -1,29 +1,19 @@
-// An object that a program has opened on a node, and that hands its work over when the node leaves.
+// A `Work` that a program has opened on a node. It hands its pieces over when the node leaves.
 #pragma once
 
 #include <memory>
+#include <string>
 
 #include "cluster/op.hpp"
+#include "cluster/work.hpp"
 
 namespace cluster::node {
 
-class Participant {
- public:
-  template <class Part>
-  explicit Participant(const std::shared_ptr<Part>& part)
-      : part_(part), leave_([](void* own, const CallOptions& options) {
-          return static_cast<Part*>(own)->leave(options);
-        }) {}
-
-  bool has_ended() const { return part_.expired(); }
-  Op<void> leave(const CallOptions& options) const {
-    const auto part = part_.lock();
-    return part ? leave_(part.get(), options) : Op<void>::ready({});
-  }
-
- private:
-  std::weak_ptr<void> part_;
-  Op<void> (*leave_)(void*, const CallOptions&);
+struct Participant {
+  std::string name;  // Its space and its name as a member.
+  std::weak_ptr<WorkKeeper> keeper;
+  // A pointer, so that a program without `open_work` does not link the keeper.
+  Op<void> (*leave)(WorkKeeper&, const CallOptions&) = nullptr;
 };
 
 }  // namespace cluster::node

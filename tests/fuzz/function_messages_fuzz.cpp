@@ -39,6 +39,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   rest = sent;
   CLUSTER_CHECK(take_messages(rest, again) && encoded(again) == sent, "messages stay the same");
   read_row<Batch>(bytes);
+  read_row<BatchResponse>(bytes);
   read_row<ActorRow>(bytes);
   read_row<ResultRow>(bytes);
   CLUSTER_CHECK(can_read_shape(bytes, bytes), "a shape can read itself");

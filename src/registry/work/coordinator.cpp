@@ -115,6 +115,7 @@ class Coordinator::Draft {
 
  private:
   std::uint32_t version_of(std::uint32_t piece) const {
+    if (name_ == keyed_calls_kind) return 0;
     const Row& row = next_.rows[piece];
     return std::max({piece < kind_.versions.size() ? kind_.versions[piece] : 0,
                      view_.version_of(row.owner), view_.version_of(row.successor)});

@@ -120,6 +120,7 @@ void Keeper::look() {
 void Keeper::extend(Extension extension) {
   soon([this, extension = std::move(extension)] {
     extension_ = extension;
+    if (closed_) extension.on_closed(*closed_);
     has_news_ = true;
   });
 }
@@ -169,6 +170,7 @@ void Keeper::note(const registry::Follower::News& news) {
 }
 
 void Keeper::close(const Error& why) {
+  if (extension_) extension_->on_closed(why);
   if (closed_) return;
   closed_ = why;
   if (why.code != Errc::closed) logger_.error("takes part no more", "why", why.message());

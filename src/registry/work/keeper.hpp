@@ -36,8 +36,9 @@ class Exchange;
 
 // A part of the library that builds on a `Work`. It is called where the runtime delivers.
 struct Extension {
-  std::function<void()> on_rows;            // The members or the owners may have changed.
-  std::function<Op<void>(Duration)> leave;  // Hands its work over, before the pieces move.
+  std::function<void()> on_rows;                // The members or the owners may have changed.
+  std::function<void(const Error&)> on_closed;  // The registry is out of reach for good.
+  std::function<Op<void>(Duration)> leave;      // Hands its work over, before the pieces move.
 };
 
 class Keeper : public std::enable_shared_from_this<Keeper> {
@@ -45,6 +46,7 @@ class Keeper : public std::enable_shared_from_this<Keeper> {
   Keeper(Registry&, WorkOptions, std::shared_ptr<CallPort>);
 
   bool is_forked() const { return host_.is_forked(); }
+  bool is_over() const { return is_over_; }
 
   // May be called from any thread.
   void begin();

@@ -24,6 +24,10 @@
 
 namespace cluster::work {
 
+// The pieces of this kind own the keyed calls of `Functions`. They hold nothing that depends on the
+// program's version, so they may go to any copy.
+inline constexpr const char* keyed_calls_kind = "cluster.functions";
+
 struct Member {
   std::string name;
   std::string address;

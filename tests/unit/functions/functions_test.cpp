@@ -334,6 +334,153 @@ TEST_CASE("a key belongs to one call until it is forgotten", "[functions][keyed]
   CHECK(three.value(functions.submit(square, {.key = "job/1"}, 4)) == 16);
 }
 
+TEST_CASE("a keyed call that crashes its copy ends after its attempts", "[functions][keyed]") {
+  Three three(first_only_submits);
+  const auto future = three.at(0).submit(lasting, {.key = "poison"}, 1h);
+
+  for (std::size_t crashes = 0; three.sim.run_until([&] {
+         return future.is_done() || three.started.size() > crashes;
+       }) && !future.is_done();
+       ++crashes) {
+    REQUIRE(crashes < 4);
+    three.sim.restart(three.started[crashes]);
+  }
+
+  CHECK(three.error(future).code == Errc::unreachable);
+  CHECK(three.error(three.at(1).submit(lasting, {.key = "poison"}, 1h)).code == Errc::unreachable);
+}
+
+TEST_CASE("leaving finishes short keyed calls, and costs long ones no attempt",
+          "[functions][keyed]") {
+  Three three([](std::size_t index, FunctionOptions& options, WorkOptions&) {
+    if (index == 0) options.resources = Resources::parse("disks:100").value();
+    options.slots = 64;
+  });
+  const Resources on_first = Resources::parse("disks:1").value();
+  const auto brief = three.at(0).map(lasting, {.key = "brief"}, std::vector(20, Duration(3s)));
+  const auto long_ones =
+      three.at(0).map(lasting, {.key = "long", .attempts_max = 1, .needs = on_first},
+                      std::vector(20, Duration(25s)));
+  REQUIRE(three.sim.run_until([&] { return three.started.size() == 40; }));
+
+  three.sim.wait(three.at(1).work().leave()).value();
+
+  for (const auto& call : brief) CHECK(call.is_done());
+  for (const auto& call : long_ones) CHECK(three.value(call) == 0);
+  CHECK(three.stopped > 0);
+}
+
+TEST_CASE("after a rollback keyed calls run, and an actor's calls name the version",
+          "[functions][keyed][actors]") {
+  std::uint32_t version = 2;
+  Three three(
+      [&version](std::size_t, FunctionOptions&, WorkOptions& how) { how.version = version; });
+  CHECK(three.value(three.at(0).submit(square, {.key = "before"}, 2)) == 4);
+  CHECK(three.value((*three.program(0).tallies)["one"].submit(&Tally::add, 1)) == 1);
+
+  version = 1;
+  for (std::size_t i = 0; i < 3; ++i) three.sim.restart(i);
+
+  CHECK(three.value(three.at(0).submit(square, {.key = "after"}, 3)) == 9);
+  CHECK_THAT(three.error((*three.program(0).tallies)["one"].submit(&Tally::read)).context,
+             Contains("version 2"));
+}
+
+TEST_CASE("keys and actors fail once the node is closed", "[functions][keyed][actors]") {
+  Three three;
+  const auto open = three.at(0).submit(lasting, {.key = "open"}, 1h);
+  REQUIRE(three.sim.run_until([&] { return !three.started.empty(); }));
+
+  three.program(0).node.close();
+
+  CHECK(three.error(open).code == Errc::closed);
+  CHECK(three.error(three.at(0).submit(square, {.key = "later"}, 1)).code == Errc::closed);
+  CHECK(three.error((*three.program(0).tallies)["one"].submit(&Tally::read)).code == Errc::closed);
+}
+
+TEST_CASE("two objects on one node are two copies", "[functions]") {
+  Three three;
+  std::vector<Functions> both;
+  for (int i = 0; i < 2; ++i) {
+    both.push_back(Functions::open(three.program(0).node.open_work().value()).value());
+    both.back().define("square", square).value();
+  }
+  REQUIRE(three.sim.run_until([&] { return three.at(0).work().members().size() == 5; }));
+
+  for (const Functions& one : both) {
+    for (const auto& call : one.map(square, {.key = "key"}, std::vector(40, 3)))
+      CHECK(three.value(call) == 9);
+  }
+}
+
+TEST_CASE("a keyed call that waits for itself is told so", "[functions][keyed]") {
+  Three three;
+  const Function<int()> circular("circular");
+  three.at(0)
+      .define("circular",
+              [&circular](Call& call) -> Op<int> {
+                co_return co_await call.submit(circular, {.key = "own"});
+              })
+      .value();
+
+  CHECK(three.error(three.at(0).submit(circular, {.key = "own"})).code == Errc::would_deadlock);
+}
+
+TEST_CASE("calls with one attempt do not queue at a copy that may be lost", "[functions]") {
+  Three three(first_only_submits);
+  const auto calls = three.at(0).map(square, {.attempts_max = 1}, std::vector(18, 2));
+  REQUIRE(three.sim.run_until([&] { return three.at(1).counts().ran > 0; }));
+
+  three.sim.crash(1);
+
+  CHECK(std::ranges::count_if(calls,
+                              [&](const auto& call) { return !three.sim.wait(call.op()); }) == 2);
+}
+
+namespace {
+
+struct Fragile {
+  int touch() { return ++touches; }
+  int crash() { return on_crash(), 0; }
+  int touches = 0;
+  static inline std::function<void()> on_crash;
+};
+
+}  // namespace
+
+TEST_CASE("an unsaved actor reports the loss of its state, and a crashing method ends",
+          "[functions][actors]") {
+  Three three(first_only_submits);
+  const auto open_at = [&three](std::size_t i) {
+    return Actors<Fragile>::open_unsaved(three.at(i), "fragile", {.count = 1},
+                                         Method{"touch", &Fragile::touch},
+                                         Method{"crash", &Fragile::crash})
+        .value();
+  };
+  const auto actors = open_at(0);
+  open_at(1);
+  const auto replace_host = [&] {
+    three.sim.restart(1);
+    open_at(1);
+  };
+  CHECK(three.value(actors["one"].submit(&Fragile::touch)) == 1);
+  CHECK(three.value(actors["one"].submit(&Fragile::touch)) == 2);
+
+  replace_host();
+  CHECK(three.error(actors["one"].submit(&Fragile::touch)).code == Errc::result_lost);
+  CHECK(three.value(actors["one"].submit(&Fragile::touch)) == 1);
+
+  int crashes = 0;
+  Fragile::on_crash = [&] { ++crashes; };
+  const auto poison = actors["other"].submit(&Fragile::crash);
+  for (int seen = 0;
+       three.sim.run_until([&] { return poison.is_done() || crashes > seen; }) && !poison.is_done();
+       ++seen)
+    replace_host();
+  CHECK(crashes == 4);
+  CHECK(three.error(poison).code == Errc::unreachable);
+}
+
 TEST_CASE("an actor keeps the order of a copy's calls, and its state when all copies restart",
           "[functions][actors]") {
   Three three;
@@ -391,6 +538,20 @@ TEST_CASE("a state that is too large or from a later build changes nothing",
   CHECK(grow_in_build<LongerNote>(three, 0).value() == 102);
   CHECK(grow_in_build<FirstNote>(three, 0).error().code == Errc::unsupported);
   CHECK(grow_in_build<LongerNote>(three, 0).value() == 103);
+}
+
+TEST_CASE("a call that makes a state too large fails alone", "[functions][actors]") {
+  Three three;
+  const auto note =
+      Actors<FirstNote>::open(three.at(0), "note", {}, Method{"grow", &FirstNote::grow})
+          .value()["one"];
+
+  const std::array calls{note.submit(&FirstNote::grow, 10UZ),
+                         note.submit(&FirstNote::grow, 600'000UZ)};
+
+  CHECK(three.value(calls[0]) == 1);
+  CHECK(three.error(calls[1]).outcome == Outcome::not_applied);
+  CHECK(three.value(note.submit(&FirstNote::grow, 20UZ)) == 2);
 }
 
 }  // namespace cluster::test

@@ -107,6 +107,20 @@ TEST_CASE("values beyond the memory go to files that have no names", "[functions
     CHECK_FALSE(entry.path().filename().string().starts_with("value-"));
 }
 
+TEST_CASE("calls avoid a copy that cannot spill", "[functions][threads]") {
+  Real real(2, {.slots = 2, .memory_max = 0});
+  real.copies[1]->functions->define("far", [] {}).value();
+  real->submit(Function<void()>("far")).get().value();
+  const std::string directory = real.local.log_options(0).directory;
+  std::filesystem::rename(directory, directory + "-gone");
+
+  const auto means = real->map(mean, real->map(samples, std::vector(20, 3.0)));
+
+  CHECK(get_all(means).value() == std::vector(20, 3.0));
+  CHECK_THAT(real->put(samples(1)).get().error().context, Catch::Contains("spill"));
+  std::filesystem::rename(directory + "-gone", directory);
+}
+
 TEST_CASE("calls on one copy share the object of a large constant argument",
           "[functions][threads]") {
   Real real(1);
