@@ -15,8 +15,8 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/codec.hpp"
 #include "cluster/future.hpp"
+#include "cluster/value_codec.hpp"
 
 namespace cluster {
 

@@ -12,8 +12,9 @@
 // touches neither the log nor the leader unless it has a key. If the copy that runs it is lost, it
 // runs again elsewhere, so a function must tolerate that, or have `attempts_max` 1.
 //
-// A function takes values that have a codec (cluster/codec.hpp), after an optional `Call&`. It
-// returns a value, nothing, a `Result`, or as a coroutine an `Op`; an exception becomes an error.
+// A function takes values that have a codec (cluster/value_codec.hpp), after an optional `Call&`.
+// It returns a value, nothing, a `Result`, or as a coroutine an `Op`; an exception becomes an
+// error.
 //
 //   parameter                       argument
 //   T, T&&                          a T or a Future<T>; each call gets its own object

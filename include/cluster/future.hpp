@@ -22,10 +22,10 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/codec.hpp"
 #include "cluster/op.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
+#include "cluster/value_codec.hpp"
 
 namespace cluster {
 

@@ -10,9 +10,9 @@
 #include <variant>
 #include <vector>
 
-#include "cluster/codec.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
+#include "cluster/value_codec.hpp"
 
 namespace cluster::functions {
 

@@ -71,7 +71,7 @@ class Worker::Running final : public CallScope {
     done = {.number = order.number, .took = engine->host.now() - began_};
     if (result && (result->size() > inline_value_size_max || order.keeps_result)) {
       auto stored = StoredValue::keep(engine->space, Bytes(*std::move(result)));
-      if (stored) kept = *std::move(stored);
+      if (stored) kept = *stored;
       done.is_interrupted = !stored;
       result = stored ? Result<std::string>("") : stored.error();
     }

@@ -1,4 +1,4 @@
-#include "cluster/codec.hpp"
+#include "cluster/value_codec.hpp"
 
 #include <deque>
 #include <map>
