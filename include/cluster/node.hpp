@@ -163,8 +163,8 @@ class Node {
   }
 
   // Joins the distribution of the program's own work among its copies (cluster/work.hpp). If
-  // `member` is empty, the node's address is used as the name. An empty `space` means the one of
-  // the node's enrollment. Destroy the result before this node.
+  // `member` is empty, the node's address is used as the name, with "#2" for a second one. An empty
+  // `space` means the one of the node's enrollment. Destroy the result before this node.
   Result<Work> open_work(WorkOptions options = {});
 
   // Returns handlers that run each piece as a task of this node's agent. `task` creates the task's
