@@ -183,7 +183,7 @@ std::int32_t answer_call_bytes(const cluster_work& work, std::uint64_t tag, Op<T
 int32_t cluster_work_serve(cluster_work* work, const char* handler, uint64_t tag) {
   if (auto code = refusal_of(work)) return code;
   const auto served =
-      work->work.serve(text(handler), [calls = work->calls, tag](const IncomingCall& call) {
+      work->work->serve(text(handler), [calls = work->calls, tag](const IncomingCall& call) {
         return calls->hand_to_host(tag, call);
       });
   return served ? CLUSTER_OK : refuse(served.error());
@@ -203,12 +203,12 @@ int32_t cluster_work_fail(cluster_work* work, uint64_t call, int32_t error, cons
 
 int32_t cluster_work_call(cluster_work* work, const cluster_request* given, uint64_t tag) {
   if (auto code = refusal_of(work)) return code;
-  auto request = taken_request(work->work, given);
+  auto request = taken_request(*work->work, given);
   if (!request) return refuse(request.error());
   const auto& [kind, to, handler, body, timeout] = *request;
   const CallOptions how{.timeout = timeout, .cancel = work->calls->by_tag()->begin(tag)};
   auto response =
-      kind ? kind->call(to, handler, body, how) : work->work.call(to, handler, body, how);
+      kind ? kind->call(to, handler, body, how) : work->work->call(to, handler, body, how);
   response.then([calls = work->calls->by_tag(), tag, call = how.cancel](Result<Bytes> result) {
     calls->end(call,
                result ? call_bytes_event(tag, *std::move(result)) : failure(tag, result.error()));
@@ -223,14 +223,14 @@ void cluster_work_cancel(cluster_work* work, uint64_t tag) {
 int32_t cluster_work_open_call(cluster_work* work, const cluster_request* given, uint64_t* call) {
   if (auto code = refusal_of(work)) return code;
   if (call == nullptr) return refuse(Errc::invalid_argument, "`call` is NULL");
-  auto request = taken_request(work->work, given);
+  auto request = taken_request(*work->work, given);
   if (!request) return refuse(request.error());
   const auto& [kind, to, handler, body, timeout] = *request;
   std::stop_source stop;
   const CallOptions how{.timeout = timeout, .cancel = stop.get_token()};
-  *call = work->calls->add_opened(
-      kind ? kind->open_call(to, handler, body, how) : work->work.open_call(to, handler, body, how),
-      std::move(stop));
+  *call = work->calls->add_opened(kind ? kind->open_call(to, handler, body, how)
+                                       : work->work->open_call(to, handler, body, how),
+                                  std::move(stop));
   return CLUSTER_OK;
 }
 

@@ -98,6 +98,10 @@ void cluster_queue_close(cluster_queue* queue) {
   delete queue;
 }
 
+void cluster_queue_post(cluster_queue* queue, uint64_t tag) {
+  if (is_usable(queue)) queue->queue->push(event_of(tag, CLUSTER_EVENT_DONE));
+}
+
 int cluster_queue_descriptor(cluster_queue* queue) {
   return is_usable(queue) ? queue->queue->descriptor() : -1;
 }

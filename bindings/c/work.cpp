@@ -158,7 +158,8 @@ std::int32_t cluster::c::open_work(const std::shared_ptr<Queue>& queue,
   *out = new cluster_work{.queue = queue,
                           .pieces = std::make_shared<Pieces>(),
                           .calls = make_work_calls(queue),
-                          .work = *std::move(work)};
+                          .own = *std::move(work)};
+  (*out)->work = &*(*out)->own;
   return CLUSTER_OK;
 }
 
@@ -173,6 +174,7 @@ int32_t cluster_work_open(cluster_registry* registry, const cluster_work_options
 void cluster_work_close(cluster_work* work) {
   if (!is_usable(work)) return;
   end_incoming_calls(*work->calls);
+  if (work->functions != nullptr) close_functions(work->functions);
   delete work;
 }
 
@@ -192,7 +194,7 @@ int32_t cluster_work_provide(cluster_work* work, const char* kind, const cluster
   if (declared->asks_health) {
     handlers.health = [show](const Piece& piece) { show(CLUSTER_EVENT_PIECE_HEALTH, piece); };
   }
-  auto provided = work->work.provide(text(kind), declared->spec, std::move(handlers));
+  auto provided = work->work->provide(text(kind), declared->spec, std::move(handlers));
   return provided ? CLUSTER_OK : refuse(provided.error());
 }
 
@@ -204,7 +206,7 @@ int32_t cluster_work_declare(cluster_work* work, const char* kind, const cluster
   auto declared = spec_of(given);
   if (!declared) return refuse(declared.error());
   return answer_number(work->queue, tag,
-                       work->work.kind(text(kind)).declare(declared->spec, call->call));
+                       work->work->kind(text(kind)).declare(declared->spec, call->call));
 }
 
 int32_t cluster_work_answer(cluster_work* work, uint64_t id, int32_t answer, const char* why) {
@@ -228,20 +230,20 @@ uint32_t cluster_piece_of(cluster_slice key, uint32_t count) { return piece_of(v
 int32_t cluster_work_owner(cluster_work* work, const char* name, cluster_slice key,
                            cluster_piece_owner* owner, char* to, size_t capacity) {
   if (auto code = refusal_of(work)) return code;
-  const WorkKind kind = work->work.kind(text(name));
+  const WorkKind kind = work->work->kind(text(name));
   return give_owner(kind, kind.owner(view(key)), owner, to, capacity);
 }
 
 int32_t cluster_work_owner_of(cluster_work* work, const char* name, uint32_t piece,
                               cluster_piece_owner* owner, char* to, size_t capacity) {
   if (auto code = refusal_of(work)) return code;
-  const WorkKind kind = work->work.kind(text(name));
+  const WorkKind kind = work->work->kind(text(name));
   return give_owner(kind, kind.owner_of(piece), owner, to, capacity);
 }
 
 int32_t cluster_work_watch(cluster_work* work, const char* kind, uint64_t tag) {
   if (auto code = refusal_of(work)) return code;
-  WorkKind watched = work->work.kind(text(kind));
+  WorkKind watched = work->work->kind(text(kind));
   watched.watch([queue = work->queue, tag, watched](const std::vector<PieceOwner>& owners) {
     queue->push(owners_event(tag, owners, watched.count()));
   });
@@ -256,7 +258,7 @@ int32_t cluster_work_copies(cluster_work* work, uint64_t tag) {
     std::vector<std::uint32_t> versions;
   };
   auto kept = std::make_shared<Kept>();
-  kept->members = work->work.members();
+  kept->members = work->work->members();
   for (const WorkMember& member : kept->members) {
     kept->rows.push_back({member.name.c_str(), member.address.c_str(), member.is_self,
                           member.is_leaving, member.is_coordinator, 0});
@@ -274,7 +276,7 @@ int32_t cluster_work_read_status(cluster_work* work, const char* kind, cluster_w
   if (out == nullptr || out->size < sizeof out->size) {
     return refuse(Errc::invalid_argument, "`status` is NULL, or its size is not set");
   }
-  const WorkStatus now = work->work.kind(text(kind)).status();
+  const WorkStatus now = work->work->kind(text(kind)).status();
   cluster_work_status status{};
   status.size = out->size;
   status.is_known = now.is_known;
@@ -295,5 +297,5 @@ int32_t cluster_work_leave(cluster_work* work, const cluster_call* given, uint64
   if (auto code = refusal_of(work)) return code;
   auto call = taken_call(given);
   if (!call) return refuse(call.error());
-  return answer_done(work->queue, tag, work->work.leave(call->call));
+  return answer_done(work->queue, tag, work->work->leave(call->call));
 }

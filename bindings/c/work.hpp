@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "bindings/c/queue.hpp"
 #include "cluster/c.h"
@@ -17,6 +18,8 @@ class WorkCalls;
 std::int32_t open_work(const std::shared_ptr<Queue>&, const cluster_work_options*,
                        cluster_work** out, const std::function<Result<Work>(WorkOptions)>& open);
 
+void close_functions(cluster_functions*);  // It leaves their `cluster_work`.
+
 // These two are in calls.cpp.
 std::shared_ptr<WorkCalls> make_work_calls(std::shared_ptr<Queue>);
 // Fails the incoming calls that the host has not ended, and all later ones.
@@ -29,5 +32,7 @@ struct cluster_work {
   std::shared_ptr<cluster::c::Pieces> pieces;
   // It outlives `work`, so that opened calls end with `closed` and not with `cancelled`.
   std::shared_ptr<cluster::c::WorkCalls> calls;
-  cluster::Work work;
+  std::optional<cluster::Work> own;  // None: `functions` has taken it over.
+  cluster::Work* work = nullptr;
+  cluster_functions* functions = nullptr;
 };

@@ -12,10 +12,10 @@
  *   cluster_event events[64];
  *   int n = cluster_queue_next(queue, events, sizeof events[0], 64, 1000);   // One has tag 7.
  *
- * The library calls no code of yours but a cluster_state. A call that takes time gets a `tag` of
- * your choice, returns at once, and completes with exactly one event, which has that tag, in the
- * queue of its runtime. Entries to apply, watched changes and losses of leases arrive there too, in
- * order. The queue has a descriptor for polling; take its events in batches.
+ * The library calls no code of yours but a cluster_state and a cluster_function. A call that takes
+ * time gets a `tag` of your choice, returns at once, and completes with exactly one event, which
+ * has that tag, in the queue of its runtime. Entries to apply, watched changes and losses of leases
+ * arrive there too, in order. The queue has a descriptor for polling; take its events in batches.
  *
  * Return values: 0 or one of CLUSTER_E_*. After an error `cluster_error_text` returns a description
  * for people, and no event follows. Enumerations are int32_t; treat unknown values as failures.
@@ -167,6 +167,11 @@ enum {
   CLUSTER_EVENT_CALL = 69,         /* items: one cluster_incoming_call; a: its id */
   CLUSTER_EVENT_CALL_CANCELLED = 70, /* a: the incoming call for whose response nobody waits */
 
+  CLUSTER_EVENT_PROGRESS = 72,       /* a: the future, b: its progress in millionths */
+  CLUSTER_EVENT_PROCESS_WANTED = 73, /* Start one for cluster_functions_add_process */
+  CLUSTER_EVENT_PROCESS_ASKS = 74,   /* items: bytes; a: the question, b: the process */
+  CLUSTER_EVENT_PROCESS_ENDS = 75,   /* a: the question, b: the process */
+
   CLUSTER_EVENT_SUBSCRIBED = 80, /* items: the framework's id, text; flags: CLUSTER_FLAG_RESUMED */
   CLUSTER_EVENT_DISCONNECTED = 81, /* error and its text: all offers are void */
   CLUSTER_EVENT_OFFERS = 82,       /* items: cluster_offer */
@@ -243,6 +248,8 @@ CLUSTER_API void cluster_queue_close(cluster_queue*);
 /* Returns a descriptor that is readable while events wait. Only poll it; do not read or close it.
  */
 CLUSTER_API int cluster_queue_descriptor(cluster_queue*);
+/* Adds a CLUSTER_EVENT_DONE with this tag, which wakes a thread that waits for events. */
+CLUSTER_API void cluster_queue_post(cluster_queue*, uint64_t tag);
 /* Takes up to `capacity` events, each of `event_size` = sizeof(cluster_event) bytes. Waits up to
  * `timeout_ms` for the first one; -1 waits forever, 0 does not wait. Returns the number of events,
  * 0 after a timeout, or -1 with cluster_error_text. */
@@ -1478,6 +1485,195 @@ CLUSTER_API int32_t cluster_work_finish(cluster_work*, uint64_t call);
 /* Finishes an opened call, and yields its response like cluster_work_call. Call it at most once. A
  * handler that writes waits for your reads. */
 CLUSTER_API int32_t cluster_work_response(cluster_work*, uint64_t call, uint64_t tag);
+
+/* ---- A program's own functions on its copies; see cluster/functions.hpp ----
+ *
+ *   static int32_t greet(void* context, cluster_run* run, const cluster_slice* given, size_t n) {
+ *     return cluster_run_return(run, given[0]);
+ *   }
+ *
+ *   cluster_functions_define(functions, "greet", NULL, greet, NULL);
+ *   cluster_submission call = CLUSTER_SUBMISSION_INIT;
+ *   call.function = "greet";
+ *   cluster_argument name = {{"Ada", 3}, 0, 0, 0};
+ *   uint64_t future = 0;
+ *   cluster_functions_submit(functions, &call, &name, 1, &future);
+ *   cluster_value result;
+ *   cluster_functions_get(functions, future, -1, &result);
+ *   cluster_functions_release(functions, &future, 1);
+ *
+ * Arguments and results are bytes. A future is a number, which is valid until you release it. */
+
+typedef struct cluster_functions cluster_functions;
+typedef struct cluster_run cluster_run; /* A call as its function sees it, until that returns. */
+
+typedef struct cluster_functions_options {
+  size_t size;
+  int64_t slots;         /* Calls at a time. -1: one for each processor. 0: it only submits. */
+  const char* resources; /* What it offers to calls that have `needs`: "gpus:1;mem:4096". */
+  uint64_t memory_max;   /* Large values beyond this many bytes go to files. 0: 1 GiB. */
+  cluster_queue* queue;  /* For the events of futures. NULL: that of the runtime. */
+} cluster_functions_options;
+#define CLUSTER_FUNCTIONS_OPTIONS_INIT \
+  { sizeof(cluster_functions_options), -1, NULL, 0, NULL }
+
+/* Needs a work of cluster_node_open_work, which stays usable. The two are closed together, by one
+ * call of cluster_functions_close or of cluster_work_close. Call cluster_work_leave first. */
+CLUSTER_API int32_t cluster_functions_open(cluster_work*, const cluster_functions_options*,
+                                           cluster_functions** out);
+/* Opens a scheduler without other copies, and so without keys and actors. */
+CLUSTER_API int32_t cluster_functions_open_alone(cluster_runtime*, const cluster_functions_options*,
+                                                 cluster_functions** out);
+/* Ends all futures with CLUSTER_E_CLOSED, cancels the calls that run here, and waits until their
+ * functions have returned. The handle stays valid, and refuses further calls. */
+CLUSTER_API void cluster_functions_stop(cluster_functions*);
+CLUSTER_API void cluster_functions_close(cluster_functions*); /* It stops first. */
+
+/* Runs on a thread of the library, beside other calls. It returns 0, or an error of CLUSTER_E_*
+ * that becomes the future's. The arguments are valid until then. */
+typedef int32_t (*cluster_function)(void* context, cluster_run*, const cluster_slice* arguments,
+                                    size_t count);
+/* `types` is any text that describes the encoding of arguments and result, or NULL. A copy with
+ * another text counts as not having the function. */
+CLUSTER_API int32_t cluster_functions_define(cluster_functions*, const char* name,
+                                             const char* types, cluster_function, void* context);
+
+/* Sets the result, and returns 0. Without this call it is empty. */
+CLUSTER_API int32_t cluster_run_return(cluster_run*, cluster_slice result);
+/* Sets the text of the function's error, and returns `error`. */
+CLUSTER_API int32_t cluster_run_fail(cluster_run*, int32_t error, const char* why);
+/* Returns 1 when nobody will get the result. A long function should check it and return. */
+CLUSTER_API int32_t cluster_run_is_cancelled(cluster_run*);
+/* Asks for a CLUSTER_EVENT_CALL_CANCELLED if that happens before the function returns. It replaces
+ * an earlier tag. */
+CLUSTER_API void cluster_run_watch(cluster_run*, uint64_t tag);
+CLUSTER_API void cluster_run_progress(cluster_run*, double fraction);
+/* Frees the call's slots while it waits for events of futures; otherwise nested calls deadlock.
+ * `resume` ends one `pause`, and the last one blocks until the call has its slots again. */
+CLUSTER_API void cluster_run_pause(cluster_run*);
+CLUSTER_API void cluster_run_resume(cluster_run*);
+
+typedef struct cluster_actor_type {
+  size_t size;
+  const char* name;
+  const char* types;  /* As for functions. */
+  uint32_t count;     /* The number of shards. 0: 64. */
+  int32_t is_unsaved; /* 1: the state is only in memory, and has no size limit. */
+  /* Runs all calls, so their first argument usually names a method. NULL: the processes do. */
+  cluster_function function;
+  void* context;
+  /* Is called with the last state of an unsaved actor that this copy forgets. It may be NULL. */
+  void (*forget)(void* context, cluster_slice state);
+} cluster_actor_type;
+#define CLUSTER_ACTOR_TYPE_INIT \
+  { sizeof(cluster_actor_type), NULL, NULL, 0, 0, NULL, NULL, NULL }
+/* Every copy with slots must open a type, and so must each copy that calls its actors. */
+CLUSTER_API int32_t cluster_functions_open_actors(cluster_functions*, const cluster_actor_type*);
+/* An actor's state is bytes, at first none. They are valid until they are set again. What a call
+ * has set before it fails is kept too. */
+CLUSTER_API cluster_slice cluster_run_state(cluster_run*);
+CLUSTER_API int32_t cluster_run_set_state(cluster_run*, cluster_slice state);
+
+typedef struct cluster_argument {
+  cluster_slice value;
+  uint64_t future;   /* If it is not 0, the call waits for this future and gets its value. */
+  int32_t is_sequel; /* 1: `value` continues that of the previous item. */
+  int32_t reserved;
+} cluster_argument;
+
+/* See cluster::SubmitOptions. */
+typedef struct cluster_submission {
+  size_t size;
+  const char* function; /* Or with `actor` the name of the type. */
+  const char* types;
+  const char* label;   /* Replaces the function's name in errors and traces. */
+  cluster_slice actor; /* An actor's name, if `data` is not NULL. Only `timeout_ms` applies then. */
+  cluster_slice key;
+  int64_t timeout_ms;
+  int64_t time_limit_ms;
+  uint32_t attempts_max; /* 0: 4. */
+  uint32_t slots;        /* 0: 1. */
+  const char* needs;
+  /* The call with which this one ends. NULL: the one that this thread runs, if any. */
+  cluster_run* parent;
+  int32_t never_waits; /* 1: beside too many unfinished calls it returns CLUSTER_E_OVERLOADED. */
+  int32_t reserved;
+} cluster_submission;
+#define CLUSTER_SUBMISSION_INIT                                                                    \
+  {                                                                                                \
+    sizeof(cluster_submission), NULL, NULL, NULL, {NULL, 0}, {NULL, 0}, 0, 0, 0, 0, NULL, NULL, 0, \
+        0                                                                                          \
+  }
+
+/* If `*future` is 0, the library chooses a number and stores it there. Otherwise it is a tag below
+ * 2^63, which names the future and gets one CLUSTER_EVENT_DONE. Its items are the result's bytes.
+ * A result of more than 64 KiB stays where it is: then the event has CLUSTER_FLAG_MORE, and its
+ * size in `a`. */
+CLUSTER_API int32_t cluster_functions_submit(cluster_functions*, const cluster_submission*,
+                                             const cluster_argument* arguments, size_t count,
+                                             uint64_t* future);
+/* Keeps the parts as one value, which is sent once to each machine that needs it. `*future` is as
+ * above, but no event follows. */
+CLUSTER_API int32_t cluster_functions_put(cluster_functions*, const cluster_slice* parts,
+                                          size_t count, uint64_t* future);
+
+/* It is valid until its future is released. */
+typedef struct cluster_value {
+  cluster_slice bytes;
+  int32_t descriptor; /* A file with exactly these bytes, which you may map privately, or -1. */
+  int32_t is_pending; /* 1: the time has passed, and there is no value yet. */
+} cluster_value;
+/* Waits for the value, and fetches it. -1 waits forever. Returns the future's error. A function
+ * that calls this on its own thread frees its slots meanwhile. */
+CLUSTER_API int32_t cluster_functions_get(cluster_functions*, uint64_t future, int64_t timeout_ms,
+                                          cluster_value* out);
+/* Asks for a CLUSTER_EVENT_PROGRESS with the latest progress, at most ten times a second. */
+CLUSTER_API int32_t cluster_functions_watch(cluster_functions*, uint64_t future, uint64_t tag);
+/* Ends it with CLUSTER_E_CANCELLED unless it is done, and with it the calls that it has submitted
+ * and those that have it as an argument. */
+CLUSTER_API void cluster_functions_cancel(cluster_functions*, uint64_t future);
+/* Cancels it only if its function has not begun, and then returns 1. It waits up to a second for
+ * the copy that has the call. */
+CLUSTER_API int32_t cluster_functions_withdraw(cluster_functions*, uint64_t future);
+/* Returns 1 if the call has gone to a copy that will run it. */
+CLUSTER_API int32_t cluster_functions_is_sent(cluster_functions*, uint64_t future);
+/* Frees their values. It cancels no call, and their events still arrive. */
+CLUSTER_API void cluster_functions_release(cluster_functions*, const uint64_t* futures,
+                                           size_t count);
+
+/* Deletes the results of the keys with this prefix. The event's `a` is their number. */
+CLUSTER_API int32_t cluster_functions_forget(cluster_functions*, cluster_slice prefix,
+                                             uint64_t tag);
+/* Works like cluster_log_metrics. */
+CLUSTER_API size_t cluster_functions_metrics(cluster_functions*, char* text, size_t capacity);
+/* The event's items are the latest calls of all copies, as JSON that Perfetto opens. */
+CLUSTER_API int32_t cluster_functions_trace(cluster_functions*, uint64_t tag);
+
+/* For languages whose functions run in worker processes. The library shares the calls out, and
+ * talks to each process through a stream socket as in docs/PROTOCOL.md. You start and end them. */
+typedef struct cluster_processes_options {
+  size_t size;
+  const char* function; /* They run the calls of this name. */
+  const char* types;
+  cluster_queue* queue; /* For CLUSTER_EVENT_PROCESS_*. Calls wait until these are answered. */
+  uint64_t tag;
+  /* 1: they are on other machines, so they get no descriptors and submit no calls, and none is
+   * asked for. */
+  int32_t are_remote;
+  int32_t reserved;
+} cluster_processes_options;
+#define CLUSTER_PROCESSES_OPTIONS_INIT \
+  { sizeof(cluster_processes_options), NULL, NULL, NULL, 0, 0, 0 }
+CLUSTER_API int32_t cluster_functions_use_processes(cluster_functions*,
+                                                    const cluster_processes_options*);
+/* Takes over the socket. `process` is a number of your choice. A remote one keeps up to
+ * `cache_size` bytes of values that its present calls do not need. */
+CLUSTER_API int32_t cluster_functions_add_process(cluster_functions*, uint64_t process, int socket,
+                                                  uint64_t cache_size);
+/* Answers CLUSTER_EVENT_PROCESS_ASKS with bytes for the process. After _ENDS, kill the process and
+ * answer with a text that says how it has ended, or with nothing if its call is not to blame. */
+CLUSTER_API void cluster_functions_answer(cluster_functions*, uint64_t question,
+                                          cluster_slice answer);
 
 /* ---- A scheduler: runs its own tasks on the cluster's agents; see cluster/scheduler.hpp ---- */
 

@@ -43,7 +43,9 @@
 
 #include "cluster/function_types.hpp"
 #include "cluster/future.hpp"
+#include "cluster/metrics.hpp"
 #include "cluster/resources.hpp"
+#include "cluster/runtime.hpp"
 #include "cluster/work.hpp"
 
 namespace cluster {
@@ -159,7 +161,7 @@ class FunctionCaller {
       const F& function, Items&& items, const A&... further)
   const { return map(function, SubmitOptions(), std::forward<Items>(items), further...); }
 
-  // Keeps a copy of the value here. As an argument it is sent once to each copy that needs it.
+  // Keeps a copy of the value here. As an argument it is sent once to each machine that needs it.
   template <class T>
   Future<T> put(const T& value) const {
     return Future<T>(cluster_detail::put_value(scope_, encode_value(value)));
@@ -182,6 +184,10 @@ class Call : public FunctionCaller {
   std::stop_token cancel() const;
   bool is_cancelled() const;
   void progress(double fraction) const;  // See `Future::on_progress`.
+  // Frees the slots of a function that is no coroutine, while it waits for something other than a
+  // future. `resume` ends one `pause`, and the last one blocks until it has its slots again.
+  void pause() const;
+  void resume() const;
 };
 
 // What this copy has done so far, and what it holds now.
@@ -192,6 +198,7 @@ struct FunctionCounts {
   std::uint64_t stolen = 0;      // Own calls that were taken back from a busy or leaving copy.
   std::uint64_t recomputed = 0;  // Own results that were lost.
   std::uint64_t fetched_bytes = 0;
+  std::uint64_t mapped_bytes = 0;  // Shared by a copy on this machine instead.
   std::uint64_t memory_bytes = 0;  // Large values in memory.
   std::uint64_t spilled_bytes = 0;
 };
@@ -231,8 +238,14 @@ class Functions : public FunctionCaller {
   Op<std::uint64_t> forget(const std::string& key_prefix) const;
 
   FunctionCounts counts() const;
+  Metrics metrics() const;
+  // Yields the last 65,536 calls of each copy that answers, as JSON that Perfetto opens.
+  Op<std::string> trace() const;
 
  private:
+  friend class ForeignFunctions;
+  // It takes the `Work` only if it succeeds. Without one there are no other copies.
+  static Result<Functions> open_on(RuntimeHost&, std::optional<Work>&, FunctionOptions);
   explicit Functions(cluster_detail::ScopeRef scope) : FunctionCaller(std::move(scope)) {}
   Result<void> add(cluster_detail::SignatureRef, cluster_detail::FunctionAddress,
                    cluster_detail::Body) const;

@@ -41,6 +41,7 @@ struct Payload {
   std::shared_ptr<StoredValue> large{};
 
   ByteView view() const;
+  int descriptor() const;  // A file with these bytes, or -1.
   // Returns what `make` has returned for this type before, if the value is large.
   std::shared_ptr<const void> decoded(
       const std::type_info&, const std::function<std::shared_ptr<const void>()>& make) const;

@@ -69,7 +69,7 @@ void ActorCaller::send_batch(const Name& name, Line& line) {
       continue;
     }
     if (!queued.future) break;
-    queued.future->is_sent = true;
+    queued.future->mark_sent();
     for (const Input& input : queued.entry.inputs) size += input.data.size();
     batch.calls.push_back(queued.entry);
     ++at;

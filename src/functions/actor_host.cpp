@@ -48,6 +48,7 @@ class ActorHost::Round final : public CallScope {
   }
 
   void run() override {
+    began = engine->host.now();
     try {
       result = run_batches();
     } catch (const Exception& thrown) {
@@ -56,6 +57,7 @@ class ActorHost::Round final : public CallScope {
       result = Error{Errc::failed, "cannot make or save the actor: " + std::string(thrown.what())};
     }
     end_children();
+    took = engine->host.now() - began;
     engine->runner->end(*this);
   }
   void refuse(const Error& why) override {
@@ -69,8 +71,12 @@ class ActorHost::Round final : public CallScope {
     });
   }
 
+  void lose_state() override { restore(); }
+
   Memory memory;
-  std::vector<std::vector<Ending>> responses;
+  Time began;
+  Duration took{};
+  std::vector<BatchResponse> responses;
   Result<Bytes> result = Bytes();  // The row, if it is saved.
 
  private:
@@ -85,14 +91,14 @@ class ActorHost::Round final : public CallScope {
     }
     const auto now = engine->host.wall_now().time_since_epoch();
     const auto callers = type_->save ? row.callers : std::vector<ActorRow::Caller>();
-    for (const Batch& batch : batches_) responses.push_back(endings_of(batch, now));
+    for (const Batch& batch : batches_) responses.push_back(respond(batch, now));
     if (type_->save && !keep_state()) {
       // Once more, to find the calls that are to blame.
       restore();
       row.callers = callers;
       saves_each_ = true;
       for (auto&& [response, batch] : std::views::zip(responses, batches_))
-        response = endings_of(batch, now);
+        response = respond(batch, now);
     }
     shrink(row.callers, now);
     return type_->save ? Bytes(encode_value(row)) : Bytes();
@@ -100,6 +106,22 @@ class ActorHost::Round final : public CallScope {
 
   void restore() {
     memory.object = type_->load(memory.row.shape.empty() ? nullptr : &memory.row.state).value();
+    if (!type_->save) memory.token = engine->copy + engine->next_number();
+  }
+
+  BatchResponse respond(const Batch& batch, std::chrono::milliseconds now) {
+    const std::uint64_t life = memory.token;
+    std::vector<Ending> endings;
+    if (batch.token == 0 || batch.token == life) endings = endings_of(batch, now);
+    if ((batch.token != 0 && batch.token != life) || memory.token != life) {
+      const Error lost{
+          Errc::result_lost,
+          "the unsaved actor \"" + name_ +
+              "\" has lost its state with its shard or its process; later calls find it new",
+          Outcome::maybe};
+      endings.resize(batch.calls.size(), Ending::of(lost));
+    }
+    return {memory.token, std::move(endings)};
   }
 
   bool keep_state() {  // Returns false if it is too large.
@@ -126,8 +148,9 @@ class ActorHost::Round final : public CallScope {
       callers.erase(known);
     }
     std::vector<Ending> endings;
+    const std::uint64_t life = memory.token;
     for (std::size_t size = 0; endings.size() < batch.calls.size() && size < batch_results_max &&
-                               !token().stop_requested();)
+                               memory.token == life && !token().stop_requested();)
       size += size_of(endings.emplace_back(run_method(batch.calls[endings.size()])));
     callers.push_back(
         {batch.copy, batch.number, now, static_cast<std::uint32_t>(endings.size()), endings});
@@ -176,19 +199,8 @@ void ActorHost::serve(IncomingCall call, Promise<Bytes> end) {
   const auto type = types_.find(batch->type);
   if (type == types_.end() || call.cancel().stop_requested())
     return end.complete(Error{Errc::fenced, "this copy does not host the actor now"});
-  const std::uint64_t token = call.token().value();
-  if (batch->token != 0 && batch->token != token) {
-    const Error lost{Errc::result_lost,
-                     "the unsaved actor \"" + call.key() +
-                         "\" has lost its state with its shard; later calls find it new",
-                     Outcome::maybe};
-    return end.complete(Bytes(
-        encode_value(BatchResponse{token, std::vector(batch->calls.size(), Ending::of(lost))})));
-  }
   ActorRef& actor = actors_[{batch->type, call.key()}];
-  if (!actor)
-    actor = std::make_shared<Actor>(type->second, call.key(), call.piece(),
-                                    type->second->save ? 0 : token);
+  if (!actor) actor = std::make_shared<Actor>(type->second, call.key(), call.piece());
   actor->waiting.push_back({*std::move(batch), std::move(end)});
   go_on(auto(actor));
 }
@@ -221,13 +233,14 @@ void ActorHost::read(const ActorRef& of) {
 
 void ActorHost::on_ran(const ActorRef& of, Round& round) {
   of->round.reset();
+  parts_.history.add(of->type->name + "[" + of->name + "]", round.began, round.took, !round.result);
   if (!round.result && of->type->save) return drop(of, round.result.error());
   of->memory = std::move(round.memory);
   if (!round.result) {
     for (Request& request : std::exchange(of->running, {})) request.end.complete(round.result);
   }
   for (auto&& [request, response] : std::views::zip(of->running, round.responses))
-    request.response = Bytes(encode_value(BatchResponse{of->token, std::move(response)}));
+    request.response = Bytes(encode_value(response));
   if (!of->type->save) return answer(of);
   Engine& engine = parts_.engine;
   const std::string key = actor_key(of->type->name, of->name);

@@ -40,12 +40,12 @@ class ActorHost {
   struct Memory {
     std::shared_ptr<void> object;
     ActorRow row;
+    std::uint64_t token = 0;  // See `BatchResponse`.
   };
   struct Actor {
     ActorTypeRef type;
     std::string name;
     std::uint32_t piece = 0;
-    std::uint64_t token = 0;             // See `BatchResponse`.
     std::optional<Revision> revision{};  // None until its row is read.
     Memory memory{};
     std::vector<Request> waiting{};

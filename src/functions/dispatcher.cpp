@@ -10,8 +10,6 @@
 namespace cluster::functions {
 namespace {
 
-constexpr Duration window_time = std::chrono::milliseconds(10);
-constexpr Duration::rep window_per_slot_max = 512;
 constexpr int shunned_ticks_max = std::chrono::seconds(10) / tick_interval;
 constexpr int unserved_ticks_max = std::chrono::seconds(30) / tick_interval;
 
@@ -51,6 +49,15 @@ void Dispatcher::cancel(CallNumber number) {
   forget(found->second);
 }
 
+void Dispatcher::withdraw(CallNumber number, std::promise<void> unanswered) {
+  const auto found = calls_.find(number);
+  if (found == calls_.end()) return;
+  OwnCall& call = found->second;
+  if (!call.link) return call.order.future->abandon(Errc::cancelled), forget(call);
+  call.withdrawal = std::move(unanswered);
+  parts_.mesh.send(call.link, Cancel{number, true});
+}
+
 void Dispatcher::end_patience(CallNumber number) {
   if (const auto found = calls_.find(number); found != calls_.end())
     found->second.order.is_patient = false;
@@ -64,6 +71,8 @@ void Dispatcher::dispatch() {
       if (found == calls_.end()) continue;
       const LinkId link = choose(found->second);
       if (!link) break;
+      const Completer& future = found->second.order.future;
+      if (future && !future->mark_sent()) continue;  // `cancel` follows.
       send(found->second, link);
     }
     at = queue.empty() ? queued_.erase(at) : std::next(at);
@@ -99,10 +108,8 @@ bool Dispatcher::has_room(LinkId link, const Helper& helper, const OwnCall& call
   const auto sent = group.sent.find(link);
   if (sent == group.sent.end() || sent->second < helper.offer->slots) return true;
   if (call.losses + 1 >= call.order.recipe->attempts_max) return false;
-  const auto mean = mean_times_.find(kind.function);
-  const Duration::rep wanted = mean == mean_times_.end() ? 0 : window_time / mean->second;
-  const auto per_slot =
-      static_cast<std::size_t>(std::clamp<Duration::rep>(wanted, 2, window_per_slot_max));
+  const std::size_t per_slot =
+      std::max(mean_times_.calls_in(parts_.engine.window_time, call.order.recipe->name), 2UZ);
   return helper.load.idle >= kind.slots || sent->second < per_slot * helper.offer->slots;
 }
 
@@ -132,7 +139,6 @@ void Dispatcher::send(OwnCall& call, LinkId link) {
   ++call.group->second.sent[link];
   call.link = link;
   call.was_reclaimed = false;
-  if (order.future) order.future->is_sent = true;
   parts_.mesh.send(link, Run{order.number, order.rank, !order.future, order.subject, order.recipe});
 }
 
@@ -168,6 +174,13 @@ void Dispatcher::on(LinkId link, const Offer&) {
   helper.offer = &*peer.offer;
   if (auto resources = Resources::parse(peer.offer->resources))
     helper.resources = *std::move(resources);
+  count_slots();
+}
+
+void Dispatcher::count_slots() {
+  std::uint64_t slots = 0;
+  for (const Helper& helper : helpers_ | std::views::values) slots += helper.offer->slots;
+  parts_.engine.known_slots = slots;
 }
 
 void Dispatcher::on(LinkId link, const Load& load) {
@@ -183,11 +196,20 @@ void Dispatcher::on(LinkId link, const Returned& returned) {
   if (const auto helper = helpers_.find(link); helper != helpers_.end() && returned.answers_reclaim)
     helper->second.is_asked = false;
   for (const CallNumber number : returned.numbers) {
-    if (OwnCall* call = sent_call(link, number)) {
+    OwnCall* const call = sent_call(link, number);
+    if (call == nullptr) continue;
+    if (call->withdrawal) {
+      call->order.future->abandon(Errc::cancelled);
+      forget(*call);
+    } else {
       ++parts_.engine.counts.stolen;
       queue_first(*call);
     }
   }
+}
+
+void Dispatcher::on(LinkId link, const Started& started) {
+  if (OwnCall* call = sent_call(link, started.number)) call->withdrawal.reset();
 }
 
 void Dispatcher::on(LinkId link, const Done& done) {
@@ -197,18 +219,17 @@ void Dispatcher::on(LinkId link, const Done& done) {
     return;
   }
   const Result<Bytes> result = done.ending.result();
-  if (!result && done.is_interrupted) {
-    helpers_.at(link).shunned_ticks = shunned_ticks_max;
+  if (!result && done.blame != Blame::function) {
+    if (done.blame == Blame::copy) helpers_.at(link).shunned_ticks = shunned_ticks_max;
     parts_.want_tick();
     return retry(*call, result.error());
   }
-  const Duration took = std::clamp<Duration>(done.took, Duration(1), window_time);
-  Duration& mean = mean_times_.try_emplace(call->group->first.function, took).first->second;
-  mean = (7 * mean + took) / 8;
+  mean_times_.add(call->order.recipe->name, std::min(done.took, parts_.engine.window_time));
   if (!result || !done.kept_size) return end(*call, result);
   const Order& order = call->order;
   if (order.future) {
-    const ValueRef ref = parts_.owned.add(order.number, *done.kept_size, link, order.recipe);
+    const ValueRef ref = parts_.owned.add(order.number, *done.kept_size, link,
+                                          parts_.engine.work ? order.recipe : RecipeRef());
     // If it was cancelled meanwhile, nobody has the value.
     order.future->pins_value = order.future->complete(Answer{.ref = ref});
     if (!order.future->pins_value) parts_.owned.unpin(order.number);
@@ -229,6 +250,7 @@ void Dispatcher::on_lost(LinkId link, const Error& why) {
   for (const CallNumber number : auto(helper->second.sent) | std::views::reverse)
     retry(calls_.at(number), why);
   helpers_.erase(helper);
+  count_slots();
 }
 
 void Dispatcher::on_tick() {
@@ -273,6 +295,7 @@ void Dispatcher::queue_first(OwnCall& call) {
 
 void Dispatcher::retry(OwnCall& call, const Error& why) {
   const Recipe& recipe = *call.order.recipe;
+  call.withdrawal.reset();
   if (call.order.subject != 0) {
     call.order.future->is_interrupted = true;
     return end(call, why);

@@ -8,12 +8,15 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <future>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <unordered_map>
 
 #include "functions/future_state.hpp"
+#include "functions/mean_times.hpp"
 #include "functions/messages.hpp"
 
 namespace cluster::functions {
@@ -37,12 +40,15 @@ class Dispatcher {
 
   void begin(Order);
   void cancel(CallNumber);
+  // Cancels it unless it has started, and then drops the promise.
+  void withdraw(CallNumber, std::promise<void>);
   void end_patience(CallNumber);
   void dispatch();
 
   void on(LinkId, const Offer&);
   void on(LinkId, const Load&);
   void on(LinkId, const Returned&);
+  void on(LinkId, const Started&);
   void on(LinkId, const Done&);
   void on(LinkId, const Progress&);
   void on_lost(LinkId, const Error& why);
@@ -75,6 +81,7 @@ class Dispatcher {
     LinkId link{};
     std::uint32_t losses = 0;
     bool was_reclaimed = false;  // Since it was sent.
+    std::optional<std::promise<void>> withdrawal{};
   };
   struct Helper {
     const Offer* offer = nullptr;
@@ -92,6 +99,7 @@ class Dispatcher {
   LinkId choose(const OwnCall&) const;
   void send(OwnCall&, LinkId);
   void steal();
+  void count_slots();
   OwnCall* sent_call(LinkId, CallNumber);
   void take_back(OwnCall&);
   void queue_first(OwnCall&);
@@ -104,7 +112,7 @@ class Dispatcher {
   Groups groups_;
   std::set<Groups::iterator, ByKind> queued_;
   std::map<LinkId, Helper> helpers_;
-  std::map<std::uint64_t, Duration> mean_times_;  // For each function.
+  MeanTimes mean_times_;
 };
 
 }  // namespace cluster::functions

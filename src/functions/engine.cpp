@@ -21,8 +21,8 @@ WorkKeeper& keeper_of(const Work& work) { return *WorkAccess::keeper(work); }
 
 bool is_simulated(runtime::Host& host) { return host.disks() != nullptr; }
 
-std::string directory_of(const Work& work, runtime::Host& host) {
-  const work::CallPort* port = keeper_of(work).exchange().port();
+std::string directory_of(const std::optional<Work>& work, runtime::Host& host) {
+  const work::CallPort* port = work ? keeper_of(*work).exchange().port() : nullptr;
   return port == nullptr || is_simulated(host) ? "" : port->directory();
 }
 
@@ -30,6 +30,10 @@ std::string directory_of(const Work& work, runtime::Host& host) {
 
 Error closed_error(Outcome outcome) {
   return {Errc::closed, "the `Functions` object was destroyed", outcome};
+}
+
+runtime::Host& host_of(const Work& work) {
+  return RegistryAccess::host(*keeper_of(work).registry());
 }
 
 Result<void> Catalog::add(SignatureRef signature, FunctionAddress address, Body body) {
@@ -67,21 +71,24 @@ void Catalog::clear() {
   lock.unlock();
 }
 
-Engine::Engine(Work joined, FunctionOptions options)
+Engine::Engine(runtime::Host& on, std::optional<Work> joined, FunctionOptions options)
     : work(std::move(joined)),
-      registry(keeper_of(*work).registry()),
-      host(RegistryAccess::host(*registry)),
+      registry(work ? keeper_of(*work).registry() : nullptr),
+      host(on),
       host_memory(host.hold().memory),
       delivery(host.delivery()),
-      work_options(keeper_of(*work).options()),
+      work_options(work ? keeper_of(*work).options() : WorkOptions{.member = "this program"}),
       copy(host.random_seed() | 1),
       slots(options.slots.value_or(
           is_simulated(host) ? 2 : std::max(std::thread::hardware_concurrency(), 1U))),
       resources(std::move(options.resources)),
-      space(std::make_shared<ValueSpace>(directory_of(*work, host), options.memory_max)),
+      space(std::make_shared<ValueSpace>(
+          directory_of(work, host), options.memory_max,
+          is_simulated(host) ? 0 : ValueSpace::share_of_descriptors(), copy)),
       loop(std::make_shared<Loop>(host)),
       runner(std::make_shared<Runner>(
-          Slots(slots, resources), [own = loop] { own->soon([] {}); }, simulator())) {}
+          Slots(slots, resources), [own = loop] { own->soon([] {}); }, simulator())),
+      window_time(std::chrono::milliseconds(work ? 10 : 200)) {}
 
 Engine::~Engine() = default;
 
@@ -100,12 +107,24 @@ Result<void> Engine::open() {
   parts_ = std::make_unique<Parts>(*this);
   loop->open([this] { parts_->settle(); });
   soon([](Parts& parts) { parts.mesh.announce(); });
+  return work ? join() : Result<void>();
+}
+
+Result<void> Engine::join() {
   auto opened = serve(link_handler, [](Parts& parts, IncomingCall call, Promise<Bytes> end) {
     parts.mesh.accept(std::move(call), std::move(end));
   });
   if (!opened) return opened;
   opened = serve(value_handler, [](Parts& parts, IncomingCall call, Promise<Bytes> end) {
     parts.held.serve(std::move(call), std::move(end));
+  });
+  if (!opened) return opened;
+  opened = serve(place_handler, [](Parts& parts, IncomingCall call, Promise<Bytes> end) {
+    end.complete(parts.held.place_of(call));
+  });
+  if (!opened) return opened;
+  opened = serve(history_handler, [](Parts& parts, IncomingCall, Promise<Bytes> end) {
+    end.complete(parts.history.encoded());
   });
   if (!opened) return opened;
   opened = serve(actor_handler, [](Parts& parts, IncomingCall call, Promise<Bytes> end) {
@@ -143,12 +162,24 @@ Result<void> Engine::serve(const std::string& name,
   });
 }
 
-void Engine::close() {
-  is_closed_ = true;
+void Engine::stop(const std::function<void()>& unblock) {
+  if (is_closed_.exchange(true)) return;
   loop->close([this] { parts_.reset(); });
+  if (unblock) unblock();
   runner->stop();
   catalog.clear();
+}
+
+void Engine::close() {
+  stop();
   work.reset();
+}
+
+Result<void> Engine::define(SignatureRef signature, FunctionAddress address, Body body) {
+  if (auto why = refusal()) return *std::move(why);
+  auto added = catalog.add(std::move(signature), address, std::move(body));
+  if (added) soon([](Parts& parts) { parts.mesh.announce(); });
+  return added;
 }
 
 std::optional<Error> Engine::refusal() const {

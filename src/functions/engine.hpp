@@ -1,5 +1,5 @@
 // What the handles of one `Functions` share. It lives as long as any future does, but its `Parts`
-// end with `close`.
+// end with `stop`.
 #pragma once
 
 #include <atomic>
@@ -51,17 +51,21 @@ class Catalog {
 
 class Engine : public std::enable_shared_from_this<Engine> {
  public:
-  Engine(Work, FunctionOptions);
+  // Without a `Work` it has no other copies, and no registry.
+  Engine(runtime::Host&, std::optional<Work>, FunctionOptions);
   ~Engine();
 
   Result<void> open();
-  void close();
+  // `unblock` is called when the calls are cancelled, before it waits for them.
+  void stop(const std::function<void()>& unblock = {});
+  void close();  // Also ends the `Work`.
 
   // Any thread may call. The step gets the `Parts`.
   template <class Step>
   void soon(Step step) {
     loop->soon([this, step = std::move(step)]() mutable { step(*parts_); });
   }
+  Result<void> define(SignatureRef, FunctionAddress, Body);
   std::optional<Error> refusal() const;  // Has a value after `close`, and in a fork.
   bool may_block() const;
   CallNumber next_number() { return ++numbers_; }
@@ -79,12 +83,17 @@ class Engine : public std::enable_shared_from_this<Engine> {
   const std::shared_ptr<ValueSpace> space;
   const std::shared_ptr<Loop> loop;
   const std::shared_ptr<Runner> runner;
+  // A copy gets calls for about this long in advance.
+  const Duration window_time;
   Catalog catalog;
+  std::atomic<std::uint64_t> known_slots = 0;  // Those of all copies that take its calls.
   struct {
-    std::atomic<std::uint64_t> submitted, ran, retried, stolen, recomputed, fetched_bytes;
+    std::atomic<std::uint64_t> submitted, ran, retried, stolen, recomputed, fetched_bytes,
+        mapped_bytes;
   } counts;
 
  private:
+  Result<void> join();
   std::function<void()> simulator();
   Result<void> serve(const std::string& name, void (*take)(Parts&, IncomingCall, Promise<Bytes>));
 
@@ -94,5 +103,6 @@ class Engine : public std::enable_shared_from_this<Engine> {
 };
 
 Error closed_error(Outcome);
+runtime::Host& host_of(const Work&);
 
 }  // namespace cluster::functions

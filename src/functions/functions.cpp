@@ -49,6 +49,8 @@ FutureRef submit_call(const ScopeRef& scope, SignatureRef signature, const Submi
   if (!signature)
     return refused_call(scope, "this copy has not defined the function: call `define` first");
   if (const char* problem = problem_of_submit(options)) return refused_call(scope, problem);
+  if (!options.key.empty() && !scope->engine->work)
+    return refused_call(scope, "a call with a key needs a node");
   const CallScope& parent = scope->for_this_thread();
   const functions::Rank rank{parent.rank.family, parent.rank.depth + (parent.is_call ? 1 : 0)};
   auto recipe = std::make_shared<functions::Recipe>(
@@ -70,7 +72,8 @@ FutureRef submit_call(const ScopeRef& scope, SignatureRef signature, const Submi
 }
 
 FutureRef put_value(const ScopeRef& scope, std::string encoded) {
-  return functions::put(*scope->engine, Bytes(std::move(encoded)));
+  return functions::put(*scope->engine,
+                        functions::payload_of(*scope->engine, Bytes(std::move(encoded))));
 }
 
 void finish_call(const ScopeRef& scope, Result<std::string> encoded) {
@@ -80,6 +83,7 @@ void finish_call(const ScopeRef& scope, Result<std::string> encoded) {
 Result<void> provide_actors(const ScopeRef& scope, ActorTypeRef type, const ActorOptions& options) {
   const std::shared_ptr<functions::Engine>& engine = scope->engine;
   if (auto why = engine->refusal()) return *std::move(why);
+  if (!engine->work) return Error{Errc::invalid_argument, "actors need a node"};
   if (type->name.empty() || type->name.size() > 100 || type->name.contains('/'))
     return Error{Errc::invalid_argument,
                  "the name of a type of actors has 1 to 100 bytes, and no '/'"};
@@ -152,13 +156,25 @@ std::optional<std::uint64_t> Inputs::items() {
 std::stop_token Call::cancel() const { return scope_->token(); }
 bool Call::is_cancelled() const { return cancel().stop_requested(); }
 void Call::progress(double fraction) const { scope_->progress(fraction); }
+void Call::pause() const { scope_->engine->runner->pause(*scope_); }
+void Call::resume() const { scope_->engine->runner->unpause(*scope_); }
 
 Result<Functions> Functions::open(Work work, FunctionOptions options) {
   if (WorkAccess::keeper(work)->is_forked()) return runtime::forked_error();
-  const auto engine = std::make_shared<functions::Engine>(std::move(work), std::move(options));
+  std::optional<Work> given(std::move(work));
+  return open_on(functions::host_of(*given), given, std::move(options));
+}
+
+Result<Functions> Functions::open_on(RuntimeHost& host, std::optional<Work>& work,
+                                     FunctionOptions options) {
+  const auto engine =
+      std::make_shared<functions::Engine>(host, std::move(work), std::move(options));
   Functions opened(std::make_shared<cluster_detail::CallScope>(engine, false));
-  if (auto done = engine->open(); !done) return std::move(done).error();
-  return opened;
+  auto done = engine->open();
+  if (done) return opened;
+  engine->stop();
+  work = std::move(engine->work);
+  return std::move(done).error();
 }
 
 Functions& Functions::operator=(Functions&& other) noexcept {
@@ -180,15 +196,13 @@ Work& Functions::work() const { return *scope_->engine->work; }
 Result<void> Functions::add(cluster_detail::SignatureRef signature,
                             cluster_detail::FunctionAddress address,
                             cluster_detail::Body body) const {
-  functions::Engine& engine = *scope_->engine;
-  if (auto why = engine.refusal()) return *std::move(why);
-  auto added = engine.catalog.add(std::move(signature), address, std::move(body));
-  if (added) engine.soon([](functions::Parts& parts) { parts.mesh.announce(); });
-  return added;
+  return scope_->engine->define(std::move(signature), address, std::move(body));
 }
 
 Op<std::uint64_t> Functions::forget(const std::string& key_prefix) const {
+  if (auto why = scope_->engine->refusal()) co_return *std::move(why);
   const std::shared_ptr<Registry> registry = scope_->engine->registry;
+  if (!registry) co_return 0;
   const KeyCallOptions in_space{.space = scope_->engine->work_options.space};
   const auto erased =
       co_await erase_all(*registry, KeyRange::prefix(functions::result_key(key_prefix)), in_space);
@@ -198,15 +212,45 @@ Op<std::uint64_t> Functions::forget(const std::string& key_prefix) const {
 
 FunctionCounts Functions::counts() const {
   const functions::Engine& engine = *scope_->engine;
-  const auto& [submitted, ran, retried, stolen, recomputed, fetched_bytes] = engine.counts;
+  const auto& [submitted, ran, retried, stolen, recomputed, fetched_bytes, mapped_bytes] =
+      engine.counts;
   return {submitted,
           ran,
           retried,
           stolen,
           recomputed,
           fetched_bytes,
+          mapped_bytes,
           engine.space->memory_bytes,
           engine.space->spilled_bytes};
 }
+
+Metrics Functions::metrics() const {
+  const FunctionCounts now = counts();
+  const functions::Demand demand = scope_->engine->runner->demand();
+  Metrics all;
+  const auto add = [&all](std::string_view name, const char* help, std::uint64_t value) {
+    all.push_back({"cluster_functions_" + std::string(name), help,
+                   name.ends_with("_total") ? Metric::Kind::counter : Metric::Kind::gauge,
+                   static_cast<double>(value)});
+  };
+  add("submitted_total", "Calls that this copy has submitted.", now.submitted);
+  add("ran_total", "Calls that have started here.", now.ran);
+  add("retried_total", "Own calls that were sent again after a loss.", now.retried);
+  add("stolen_total", "Own calls that were taken back from a busy or leaving copy.", now.stolen);
+  add("recomputed_total", "Own results that were lost.", now.recomputed);
+  add("fetched_bytes_total", "Large values that were copied from other copies.", now.fetched_bytes);
+  add("mapped_bytes_total", "Large values that other copies on this machine have shared.",
+      now.mapped_bytes);
+  add("memory_bytes", "Large values in memory.", now.memory_bytes);
+  add("spilled_bytes", "Large values in files.", now.spilled_bytes);
+  add("slots", "Calls that this copy can run at a time.", scope_->engine->slots);
+  add("used_slots", "Slots that calls have now.", demand.used);
+  add("known_slots", "Slots of all copies that take this copy's calls.",
+      scope_->engine->known_slots);
+  return all;
+}
+
+Op<std::string> Functions::trace() const { return functions::gather_trace(scope_->engine); }
 
 }  // namespace cluster

@@ -73,21 +73,7 @@ std::optional<Result<Payload>> payload_if_here(const FutureRef& state) {
 }
 
 Result<Payload> wait_for_payload(const FutureRef& state) {
-  if (auto here = payload_if_here(state)) return *std::move(here);
-  if (!state->engine->may_block()) {
-    return Error{Errc::would_deadlock,
-                 "this thread must not wait for a future; use `co_await` or `op()`",
-                 Outcome::maybe};
-  }
-  std::promise<Result<Payload>> arrived;
-  auto result = arrived.get_future();
-  CallScope* const waiting = CallScope::current();
-  load_unless_cancelled(state, waiting,
-                        [arrived = std::move(arrived)](Result<Payload> got) mutable {
-                          arrived.set_value(std::move(got));
-                        });
-  if (waiting != nullptr) waiting->engine->runner->without_slots([&result] { result.wait(); });
-  return result.get();
+  return *functions::wait_at_most(state, std::nullopt, CallScope::current());
 }
 
 void with_payload(const FutureRef& state, bool in_slot, OnPayload go_on) {
@@ -106,3 +92,29 @@ void with_payload(const FutureRef& state, bool in_slot, OnPayload go_on) {
 }
 
 }  // namespace cluster::cluster_detail
+
+namespace cluster::functions {
+
+std::optional<Result<Payload>> wait_at_most(const FutureRef& state, std::optional<Duration> time,
+                                            const CallScope* waiting) {
+  if (auto here = payload_if_here(state)) return here;
+  if (!state->engine->may_block()) {
+    return Error{Errc::would_deadlock,
+                 "this thread must not wait for a future; use `co_await` or `op()`",
+                 Outcome::maybe};
+  }
+  std::promise<Result<Payload>> arrived;
+  auto result = arrived.get_future();
+  cluster_detail::load_unless_cancelled(
+      state, waiting, [arrived = std::move(arrived)](Result<Payload> got) mutable {
+        arrived.set_value(std::move(got));
+      });
+  CallScope* const running = CallScope::current();
+  if (running != nullptr) running->engine->runner->pause(*running);
+  const bool has_arrived =
+      time ? result.wait_for(*time) == std::future_status::ready : (result.wait(), true);
+  if (running != nullptr) running->engine->runner->unpause(*running);
+  return has_arrived ? std::optional(result.get()) : std::nullopt;
+}
+
+}  // namespace cluster::functions

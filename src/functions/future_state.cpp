@@ -1,5 +1,8 @@
 #include "functions/future_state.hpp"
 
+#include <chrono>
+#include <future>
+
 #include "functions/parts.hpp"
 
 namespace cluster::cluster_detail {
@@ -52,6 +55,26 @@ void FutureState::abandon(Errc why) {
   });
 }
 
+bool FutureState::leave_queue(Stage next) {
+  Stage found = Stage::queued;
+  return stage_.compare_exchange_strong(found, next) || found == next;
+}
+
+bool FutureState::withdraw() {
+  if (subject != 0 || engine->refusal()) return false;
+  if (leave_queue(Stage::withdrawn)) {
+    abandon(Errc::cancelled);
+  } else if (!is_done() && engine->may_block()) {
+    std::promise<void> unanswered;
+    const auto answered = unanswered.get_future();
+    engine->soon([call = number, held = std::move(unanswered)](functions::Parts& parts) mutable {
+      parts.dispatcher.withdraw(call, std::move(held));
+    });
+    answered.wait_for(std::chrono::seconds(1));
+  }
+  return is_done() && !answer() && answer().error().code == Errc::cancelled;
+}
+
 void FutureState::listen(Callback listener) {
   std::unique_lock lock(mutex_);
   if (!answer_) return listeners_.push_back(std::move(listener));
@@ -78,10 +101,21 @@ void FutureState::tell_progress(double fraction) {
     engine->delivery->execute([observer, fraction] { observer(fraction); });
 }
 
+// Large arguments leave no slot idle.
+bool CallScope::is_full(std::size_t divisor) const {
+  return open_calls_ >= open_calls_max / divisor ||
+         (open_bytes_ >= open_bytes_max / divisor && open_calls_ > engine->known_slots);
+}
+
+bool CallScope::has_room() {
+  const std::lock_guard lock(mutex_);
+  return !is_full(1);
+}
+
 FutureRef CallScope::admit(std::size_t bytes, bool is_child) {
   auto state = std::make_shared<FutureState>(engine);
   std::unique_lock lock(mutex_);
-  while (open_calls_ >= open_calls_max || open_bytes_ >= open_bytes_max) {
+  while (is_full(1)) {
     if (!room_) room_ = std::make_shared<FutureState>(engine);
     const FutureRef room = room_;
     lock.unlock();
@@ -111,7 +145,7 @@ void CallScope::on_done(const FutureState& state) {
   --open_calls_;
   open_bytes_ -= state.counted_bytes_;
   children_.erase(state.number);
-  if (!room_ || open_calls_ > open_calls_max / 2 || open_bytes_ > open_bytes_max / 2) return;
+  if (!room_ || is_full(2)) return;
   const FutureRef room = std::move(room_);
   lock.unlock();
   room->complete(functions::Answer());
@@ -120,6 +154,12 @@ void CallScope::on_done(const FutureState& state) {
 void CallScope::end_children() {
   std::unique_lock lock(mutex_);
   has_ended_ = true;
+  lock.unlock();
+  cancel_children();
+}
+
+void CallScope::cancel_children() {
+  std::unique_lock lock(mutex_);
   const auto children = std::exchange(children_, {});
   lock.unlock();
   for (const auto& [number, weak] : children) {
@@ -138,7 +178,7 @@ namespace cluster::functions {
 
 Completer::~Completer() {
   if (state_ && !state_->is_done())
-    state_->complete(closed_error(state_->is_sent ? Outcome::maybe : Outcome::not_applied));
+    state_->complete(closed_error(state_->is_sent() ? Outcome::maybe : Outcome::not_applied));
 }
 
 void Completer::complete(const Result<Bytes>& result) const {

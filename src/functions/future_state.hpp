@@ -43,6 +43,10 @@ class FutureState : public std::enable_shared_from_this<FutureState> {
   bool complete(Result<Answer>);                             // Returns false if it was done.
   void abandon(Errc why);                                    // Also stops its call.
 
+  bool is_sent() const { return stage_ == Stage::sent; }
+  bool mark_sent() { return leave_queue(Stage::sent); }  // Returns false if it was withdrawn.
+  bool withdraw();  // Cancels it unless its function has begun. It blocks.
+
   // The listener runs once it is done, on any thread or at once, and must only post.
   void listen(Callback);
   // Completes `first` with the index, unless another future has done so.
@@ -54,13 +58,16 @@ class FutureState : public std::enable_shared_from_this<FutureState> {
   const functions::CallNumber number;
   // A hash of its key or its actor, or 0. A call with the same subject cannot wait for it.
   std::atomic<std::uint64_t> subject = 0;
-  std::atomic<bool> is_sent = false;
   std::atomic<bool> is_interrupted = false;  // A keyed call has failed with its copy.
   std::atomic<bool> pins_value = false;      // Its answer is a value of this copy.
 
  private:
   friend class CallScope;
 
+  enum class Stage : std::uint8_t { queued, sent, withdrawn };
+  bool leave_queue(Stage);
+
+  std::atomic<Stage> stage_ = Stage::queued;
   std::atomic<bool> is_done_ = false;
   std::mutex mutex_;
   std::optional<Result<Answer>> answer_;
@@ -87,12 +94,15 @@ class CallScope : public functions::Job {
   }
   // Returns the future of a new call, once there is room for it. A child ends with this scope.
   FutureRef admit(std::size_t bytes, bool is_child);
-  void end_children();
+  bool has_room();
+  void cancel_children();
+  void end_children();  // Later ones are cancelled too.
   void cancel();
   std::stop_token token() const { return stop_.get_token(); }
 
   virtual void finish(Result<std::string>) {}
   virtual void progress(double) {}
+  virtual void lose_state() {}  // For a method of an unsaved actor.
 
   const std::shared_ptr<functions::Engine> engine;
   const bool is_call;
@@ -100,6 +110,7 @@ class CallScope : public functions::Job {
 
  private:
   friend class FutureState;
+  bool is_full(std::size_t divisor) const;
   void on_done(const FutureState&);
 
   std::stop_source stop_;
@@ -138,5 +149,8 @@ class Completer {
 // Yields the value once the future is done, and fetches it if necessary. Its continuation runs on
 // any thread, and must only post.
 Op<Payload> load(const FutureRef&);
+// Blocks instead, and frees the slots of this thread. None: the time has passed.
+std::optional<Result<Payload>> wait_at_most(const FutureRef&, std::optional<Duration>,
+                                            const CallScope* waiting);
 
 }  // namespace cluster::functions

@@ -84,17 +84,41 @@ void HeldValues::fetch() {
     if (found == wanted_.end() || found->second.holder.empty() || found->second.transfer) continue;
     Wanted& wanted = found->second;
     ++transfers_;
-    wanted.transfer = std::make_shared<Transfer>(
-        parts_.engine.work->open_call(wanted.holder, value_handler,
-                                      Bytes(encode_value(wanted.ref))),
-        std::make_shared<StoredValue>(parts_.engine.space, wanted.ref.size));
-    read(found->first, wanted.transfer);
+    wanted.transfer = std::make_shared<Transfer>();
+    Engine& engine = parts_.engine;
+    if (wanted.ref.size < shared_value_size_min || engine.space->descriptors_max == 0) {
+      stream(found->first);
+      continue;
+    }
+    engine.loop->then(
+        engine.work->call(wanted.holder, place_handler, Bytes(encode_value(wanted.ref))),
+        [this, key = found->first,
+         weak = std::weak_ptr(wanted.transfer)](const Result<Bytes>& got) {
+          if (!weak.expired()) on_place(key, got);
+        });
   }
 }
 
+void HeldValues::on_place(const Key& key, const Result<Bytes>& response) {
+  const auto place = response ? decode_value<ValuePlace>(response->view()) : response.error();
+  auto value =
+      place ? StoredValue::open(parts_.engine.space, *place, wanted_.at(key).ref.size) : nullptr;
+  if (!value) return stream(key);
+  parts_.engine.counts.mapped_bytes += value->view().size();
+  hold(key, std::move(value));
+}
+
+void HeldValues::stream(const Key& key) {
+  const Wanted& wanted = wanted_.at(key);
+  wanted.transfer->call =
+      parts_.engine.work->open_call(wanted.holder, value_handler, Bytes(encode_value(wanted.ref)));
+  wanted.transfer->value = std::make_shared<StoredValue>(parts_.engine.space, wanted.ref.size);
+  read(key, wanted.transfer);
+}
+
 void HeldValues::read(const Key& key, const std::shared_ptr<Transfer>& transfer) {
-  parts_.engine.loop->then(transfer->call.read(), [this, key, weak = std::weak_ptr(transfer)](
-                                                      Result<std::optional<Bytes>> part) {
+  parts_.engine.loop->then(transfer->call->read(), [this, key, weak = std::weak_ptr(transfer)](
+                                                       Result<std::optional<Bytes>> part) {
     on_part(key, weak, std::move(part));
   });
 }
@@ -130,9 +154,13 @@ void HeldValues::on_stored(const Key& key, const std::weak_ptr<Transfer>& weak,
   if (!stored) return end(key, stored.error());
   if (transfer->value->missing() > 0) return read(key, transfer);
   parts_.engine.counts.fetched_bytes += transfer->value->view().size();
+  hold(key, transfer->value);
+}
+
+void HeldValues::hold(const Key& key, std::shared_ptr<StoredValue> value) {
   const LinkId owner = wanted_.at(key).owner;
   parts_.mesh.send(owner, Holds{key.second});
-  add(owner, key.second, transfer->value);
+  add(owner, key.second, std::move(value));
 }
 
 void HeldValues::end(const Key& key, const Result<Payload>& result) {
@@ -148,6 +176,12 @@ void HeldValues::serve(IncomingCall call, Promise<Bytes> end) {
     return end.complete(Error{Errc::result_lost, "this copy does not hold the value"});
   send_value(std::move(call), std::move(value))
       .then([end = std::move(end)](Result<Bytes> sent) mutable { end.complete(std::move(sent)); });
+}
+
+Bytes HeldValues::place_of(const IncomingCall& call) const {
+  const auto ref = decode_value<ValueRef>(call.body().view());
+  const auto value = ref ? find(*ref) : nullptr;
+  return Bytes(encode_value(value ? value->place() : ValuePlace()));
 }
 
 void HeldValues::on(LinkId link, const Free& free) {

@@ -19,6 +19,7 @@
 namespace cluster::functions {
 
 inline constexpr const char* value_handler = "cluster.values";
+inline constexpr const char* place_handler = "cluster.places";
 
 class HeldValues {
  public:
@@ -28,6 +29,7 @@ class HeldValues {
   std::shared_ptr<StoredValue> find(const ValueRef&) const;
   void load(const ValueRef&, Promise<Payload>);
   void serve(IncomingCall, Promise<Bytes> end);
+  Bytes place_of(const IncomingCall&) const;
   void fetch();  // Begins the transfers for which there is room.
   bool holds_for_others() const;
 
@@ -43,8 +45,8 @@ class HeldValues {
     LinkId owner;
   };
   struct Transfer {
-    OutgoingCall call;
-    std::shared_ptr<StoredValue> value;
+    std::optional<OutgoingCall> call{};  // None while it asks for the value's place.
+    std::shared_ptr<StoredValue> value{};
     int silent_ticks = 0;
     bool has_begun = false;
   };
@@ -60,6 +62,9 @@ class HeldValues {
 
   void ask(Wanted&, bool is_missing = false);
   void stop_transfer(Wanted&);
+  void on_place(const Key&, const Result<Bytes>&);
+  void stream(const Key&);
+  void hold(const Key&, std::shared_ptr<StoredValue>);
   void read(const Key&, const std::shared_ptr<Transfer>&);
   void on_part(const Key&, const std::weak_ptr<Transfer>&, Result<std::optional<Bytes>>);
   void on_stored(const Key&, const std::weak_ptr<Transfer>&, const Result<void>&);

@@ -8,8 +8,9 @@
 
 namespace cluster::functions {
 
-KeyedCaller::KeyedCaller(Parts& parts)
-    : parts_(parts), kind_(parts.engine.work->kind(work::keyed_calls_kind), keyed_spec) {}
+KeyedCaller::KeyedCaller(Parts& parts) : parts_(parts) {
+  if (parts.engine.work) kind_.emplace(parts.engine.work->kind(work::keyed_calls_kind), keyed_spec);
+}
 
 void KeyedCaller::begin(Completer future, std::string key, RecipeRef recipe) {
   const bool is_cancelled = future->is_done() && future->answer().error().code == Errc::cancelled;
@@ -30,12 +31,12 @@ void KeyedCaller::abandon(CallNumber number, Errc why) {
 }
 
 void KeyedCaller::send(Asked& asked) {
-  kind_.declare(parts_);
-  const PieceOwner owner = kind_->owner(asked.request.key);
+  kind_->declare(parts_);
+  const PieceOwner owner = (*kind_)->owner(asked.request.key);
   asked.link = owner.state == PieceOwner::State::ready ? parts_.mesh.reach(owner.member) : LinkId();
   if (!asked.link) return wait(asked);
   waiting_.erase(asked.request.number);
-  asked.future->is_sent = true;
+  asked.future->mark_sent();
   parts_.mesh.send(asked.link, asked.request);
 }
 

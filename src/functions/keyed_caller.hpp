@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 
 #include "functions/future_state.hpp"
@@ -38,7 +39,7 @@ class KeyedCaller {
   void wait(Asked&);
 
   Parts& parts_;
-  LateKind kind_;
+  std::optional<LateKind> kind_;  // None without a `Work`.
   std::map<CallNumber, Asked> calls_;
   std::set<CallNumber> waiting_;
 };

@@ -34,7 +34,7 @@ void Mesh::reach_all() {
 }
 
 void Mesh::look_at_members() {
-  if (!std::exchange(are_members_stale_, false)) return;
+  if (!std::exchange(are_members_stale_, false) || !parts_.engine.work) return;
   members_.clear();
   for (const WorkMember& member : parts_.engine.work->members())
     members_[member.name] = std::ranges::contains(member.kinds, work::keyed_calls_kind);

@@ -52,6 +52,14 @@ struct ValueRef {
   CLUSTER_FIELDS(copy, owner, number, size)
 };
 
+// Where processes of the same machine can open a value.
+struct ValuePlace {
+  std::int32_t process = 0;
+  std::int32_t descriptor = 0;
+  std::string name{};
+  CLUSTER_FIELDS(process, descriptor, name)
+};
+
 struct Input {
   Bytes data{};
   std::optional<ValueRef> ref{};
@@ -112,7 +120,8 @@ struct Run {
 };
 struct Cancel {
   CallNumber number = 0;
-  CLUSTER_FIELDS(number)
+  bool if_unstarted = false;  // It is answered with `Returned` or `Started`.
+  CLUSTER_FIELDS(number, if_unstarted)
 };
 struct Reclaim {
   std::vector<CallNumber> numbers{};
@@ -131,13 +140,19 @@ struct Returned {  // These calls have not started.
   bool answers_reclaim = false;
   CLUSTER_FIELDS(numbers, answers_reclaim)
 };
+struct Started {
+  CallNumber number = 0;
+  CLUSTER_FIELDS(number)
+};
+// Says whose failure it is. The call is tried again unless it is the function's.
+enum class Blame : std::uint8_t { function, process, copy };
 struct Done {
   CallNumber number = 0;
   Ending ending{};
   std::optional<std::uint64_t> kept_size{};  // The sender holds the result.
-  bool is_interrupted = false;               // The failure is not that of the function.
+  Blame blame = Blame::function;
   Duration took{};
-  CLUSTER_FIELDS(number, ending, kept_size, is_interrupted, took)
+  CLUSTER_FIELDS(number, ending, kept_size, blame, took)
 };
 struct Progress {
   CallNumber number = 0;
@@ -189,7 +204,7 @@ struct KeyedNews {
 
 // The order is a part of the protocol.
 using Message = std::variant<Offer, Run, Cancel, Reclaim, Load, Returned, Done, Progress, Locate,
-                             Located, Holds, Free, Keyed, KeyedNews>;
+                             Located, Holds, Free, Keyed, KeyedNews, Started>;
 
 void append_message(ValueWriter&, const Message&);
 // Removes the complete messages from the front of `bytes`. Returns false if one is invalid.
@@ -210,7 +225,7 @@ struct Batch {
   CLUSTER_FIELDS(type, copy, number, calls, token)
 };
 struct BatchResponse {
-  // An unsaved actor has its state only under this token of its piece.
+  // An unsaved actor has its state only under this token.
   std::uint64_t token = 0;
   std::vector<Ending> endings{};  // Those of the first calls.
   CLUSTER_FIELDS(token, endings)

@@ -14,6 +14,7 @@
 #include "functions/dispatcher.hpp"
 #include "functions/engine.hpp"
 #include "functions/held_values.hpp"
+#include "functions/history.hpp"
 #include "functions/keyed_caller.hpp"
 #include "functions/keyed_owner.hpp"
 #include "functions/mesh.hpp"
@@ -38,6 +39,7 @@ struct Parts {
 
   Engine& engine;
   std::optional<Error> closed;  // Says why keys and actors are out of reach for good.
+  History history{engine.host};
   Mesh mesh{*this};
   HeldValues held{*this};
   OwnedValues owned{*this};

@@ -51,23 +51,42 @@ void Runner::resume(std::shared_ptr<Job> job, Callback go_on) {
   grant();
 }
 
-void Runner::without_slots(const std::function<void()>& wait) {
-  std::unique_lock lock(mutex_);
-  slots_.release(*current());
-  grant();
-  lock.unlock();
+void Runner::pause(Job& job) {
+  change([&job](Slots& slots) {
+    ++job.pauses_;
+    if (job.has_turn_) slots.release(job);
+  });
   on_pause_();
-  wait();
-  lock.lock();
+}
+
+void Runner::unpause(Job& job) {
+  std::unique_lock lock(mutex_);
+  if (job.pauses_ == 0 || --job.pauses_ > 0) return;
   std::condition_variable changed;
-  bool has_slots = false;
+  bool may_go_on = false;
   const auto wake = [&] {
-    has_slots = true;
+    may_go_on = true;
     changed.notify_one();
   };
-  slots_.resume({.job = current()->shared_from_this(), .go_on = wake, .has_thread = true});
+  slots_.resume({.job = job.shared_from_this(), .go_on = wake, .has_thread = true});
   grant();
-  changed.wait(lock, [&] { return has_slots; });
+  if (!may_go_on) lock.unlock(), on_pause_(), lock.lock();  // It may need a slot that was lent.
+  changed.wait(lock, [&] { return may_go_on; });
+}
+
+void Runner::put_back(Jobs followers) {
+  change([&followers](Slots& slots) { slots.put_back(std::move(followers)); });
+  on_pause_();
+}
+
+bool Runner::is_busy() const {
+  const std::lock_guard lock(mutex_);
+  return slots_.is_busy();
+}
+
+Demand Runner::demand() const {
+  const std::lock_guard lock(mutex_);
+  return slots_.demand();
 }
 
 Load Runner::load() const {
@@ -142,6 +161,7 @@ void Runner::run_next(std::unique_lock<std::mutex>& lock) {
   Slots::Turn turn = std::move(granted_.front());
   granted_.pop_front();
   --awake_;
+  turn.job->has_turn_ = true;
   lock.unlock();
   RunningTurn running{turn.job.get(), this};
   RunningTurn* const outer = std::exchange(running_turn, &running);
@@ -149,6 +169,7 @@ void Runner::run_next(std::unique_lock<std::mutex>& lock) {
   running_turn = outer;
   lock.lock();
   ++awake_;
+  turn.job->has_turn_ = false;
   slots_.release(*turn.job);
   if (running.has_ended) slots_.end(*turn.job);
   grant();

@@ -27,10 +27,22 @@ class Runner : public std::enable_shared_from_this<Runner> {
   bool withdraw(Job&);
   void end(Job&);
   void resume(std::shared_ptr<Job>, Callback go_on);
-  // Frees the slots of the current job during `wait`.
-  void without_slots(const std::function<void()>& wait);
+  // Frees the slots of a job that has a thread. The last `unpause` blocks until it has them again.
+  void pause(Job&);
+  void unpause(Job&);
+  // Calls `use(Slots&)`, and starts what can start then.
+  template <class Use>
+  void change(Use use) {
+    const std::lock_guard lock(mutex_);
+    use(slots_);
+    grant();
+  }
 
+  void put_back(Jobs followers);
+
+  bool is_busy() const;
   Load load() const;
+  Demand demand() const;
   void run_one();
   void stop();  // Returns when all turns have ended.
 

@@ -82,15 +82,20 @@ FutureRef submit(const ScopeRef& given, Arguments arguments, Submission how) {
           engine, Error{Errc::invalid_argument,
                         "an argument is a future of no call, or of another `Functions` object"});
     }
-    size += argument.value.small.size();
+    size += argument.value.view().size();
   }
   FutureRef future = given->for_this_thread().admit(size, !how.is_detached);
   if (future->is_done()) return future;
   ++engine->counts.submitted;
   future->subject = how.subject;
   for (Argument& argument : arguments) {
-    if (!how.is_detached && argument.value.small.size() > inline_value_size_max)
-      argument.future = put(*engine, std::exchange(argument.value.small, {}));
+    if (argument.value.view().size() <= inline_value_size_max) continue;
+    const Payload large = std::exchange(argument.value, {});
+    if (how.is_detached) {
+      argument.value.small = large.large ? Bytes(large.view()) : large.small;
+    } else {
+      argument.future = put(*engine, large.large ? large : payload_of(*engine, large.small));
+    }
   }
   auto call = std::make_unique<Waiting>(Completer(future), std::move(arguments), std::move(how));
   engine->soon([future, call = std::move(call)](Parts& parts) mutable {
@@ -99,24 +104,40 @@ FutureRef submit(const ScopeRef& given, Arguments arguments, Submission how) {
   return future;
 }
 
-FutureRef put(Engine& engine, Bytes encoded) {
+FutureRef put(Engine& engine, Result<Payload> given) {
   auto future = std::make_shared<FutureState>(engine.shared_from_this());
-  if (encoded.size() <= inline_value_size_max) {
-    future->complete(Answer{.data = std::move(encoded)});
+  if (auto why = given && given->large ? engine.refusal() : std::nullopt) given = *std::move(why);
+  if (!given || !given->large) {
+    future->complete(given ? Result<Answer>(Answer{.data = given->small}) : given.error());
     return future;
   }
-  const ValueRef ref{engine.copy, engine.work_options.member, future->number, encoded.size()};
-  auto why = engine.refusal();
-  auto stored = why ? *std::move(why) : StoredValue::keep(engine.space, std::move(encoded));
-  if (stored) {
-    engine.soon([ref, value = *stored](Parts& parts) {
-      parts.held.add(Mesh::own_accepted, ref.number, value);
-      parts.owned.add(ref.number, ref.size, Mesh::own_dialed, {});
-    });
-    future->pins_value = true;
-  }
-  future->complete(stored ? Result<Answer>(Answer{.ref = ref}) : stored.error());
+  const ValueRef ref{engine.copy, engine.work_options.member, future->number, given->view().size()};
+  engine.soon([ref, value = given->large](Parts& parts) {
+    parts.held.add(Mesh::own_accepted, ref.number, value);
+    parts.owned.add(ref.number, ref.size, Mesh::own_dialed, {});
+  });
+  future->pins_value = true;
+  future->complete(Answer{.ref = ref});
   return future;
+}
+
+Result<Payload> payload_of(Engine& engine, Bytes bytes) {
+  if (bytes.size() <= inline_value_size_max) return Payload{.small = std::move(bytes)};
+  auto stored = StoredValue::keep(engine.space, std::move(bytes));
+  return stored ? Result<Payload>(Payload{.large = *std::move(stored)}) : stored.error();
+}
+
+Result<Payload> payload_of(Engine& engine, std::span<const ByteView> parts) {
+  std::size_t size = 0;
+  for (const ByteView part : parts) size += part.size();
+  if (size > inline_value_size_max) {
+    auto stored = StoredValue::join(engine.space, parts);
+    return stored ? Result<Payload>(Payload{.large = *std::move(stored)}) : stored.error();
+  }
+  if (parts.size() == 1) return Payload{.small = Bytes(parts.front())};
+  std::string joined;
+  for (const ByteView part : parts) joined += part;
+  return Payload{.small = Bytes(std::move(joined))};
 }
 
 void LateKind::declare(Parts& parts) {

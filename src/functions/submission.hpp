@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <span>
 #include <vector>
 
 #include "cluster/work.hpp"
@@ -24,7 +25,10 @@ struct Submission {
 
 // Any thread may call these.
 FutureRef submit(const ScopeRef&, Arguments, Submission);
-FutureRef put(Engine&, Bytes encoded);
+FutureRef put(Engine&, Result<Payload>);
+// These store a value if it is large.
+Result<Payload> payload_of(Engine&, Bytes);
+Result<Payload> payload_of(Engine&, std::span<const ByteView> parts);
 
 // Declares the pieces of a kind when it is first used. Sticky pieces are then spread over the
 // copies that have joined so far, and a program that never uses the kind has none to hand over.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "functions/parts.hpp"
+#include "functions/submission.hpp"
 
 namespace cluster::functions {
 
@@ -45,44 +46,59 @@ Error with_origin(const Engine& engine, const std::string& function, Error error
   return error;
 }
 
-class Worker::Running final : public CallScope {
+class Worker::Running final : public Invocation {
  public:
   Running(Worker& of, LinkId from, Run call)
-      : CallScope(of.parts_.engine.shared_from_this(), true),
-        link(from),
-        order(std::move(call)),
-        worker_(of) {}
+      : Invocation(of.parts_.engine.shared_from_this(), std::move(call)), link(from), worker_(of) {}
 
   void run() override {
-    began_ = engine->host.now();
-    if (order.recipe->time_limit > Duration())
-      engine->loop->soon([own = ref()] { own->worker_.on_started(own); });
+    began = engine->host.now();
+    set_limit(true);
     if (token().stop_requested()) return finish(Error{Errc::cancelled, "it was cancelled"});
     if (auto result = invoke(*body, self(), std::move(arguments), nullptr))
       finish(*std::move(result));
   }
 
+  void set_limit(bool counts) override {
+    if (order.recipe->time_limit > Duration())
+      engine->loop->soon([own = ref(), counts] { own->worker_.set_limit(own, counts); });
+  }
+
   void refuse(const Error& why) override {
-    engine->soon([own = ref(), why](Parts& parts) { parts.worker.fail(own, why, false); });
+    engine->soon(
+        [own = ref(), why](Parts& parts) { parts.worker.fail(own, why, Blame::function); });
   }
 
   void finish(Result<std::string> result) override {
-    end_children();
-    done = {.number = order.number, .took = engine->host.now() - began_};
-    if (result && (result->size() > inline_value_size_max || order.keeps_result)) {
-      auto stored = StoredValue::keep(engine->space, Bytes(*std::move(result)));
-      if (stored) kept = *stored;
-      done.is_interrupted = !stored;
-      result = stored ? Result<std::string>("") : stored.error();
-    }
+    const Duration took = engine->host.now() - began;
     if (result) {
-      done.ending.data = Bytes(ByteView(*result));
+      conclude(payload_of(*engine, Bytes(*std::move(result))), Blame::copy, began, took);
     } else {
-      done.ending = Ending::of(with_origin(*engine, order.recipe->name, result.error()));
+      conclude(std::move(result).error(), Blame::function, began, took);
     }
     engine->runner->end(*this);
   }
 
+  void conclude(Result<Payload> result, Blame blame, Time at, Duration took) override {
+    end_children();
+    arguments.clear();
+    began = at;
+    done = {.number = order.number, .took = took};
+    if (result && !result->large && order.keeps_result) {
+      auto stored = StoredValue::keep(engine->space, result->small);
+      result = stored ? Result<Payload>(Payload{.large = *stored}) : stored.error();
+      blame = Blame::copy;
+    }
+    if (result) {
+      kept = std::move(result->large);
+      done.ending.data = std::move(result->small);
+    } else {
+      done.blame = blame;
+      done.ending = Ending::of(with_origin(*engine, order.recipe->name, result.error()));
+    }
+  }
+
+  // A second report says that its slots are free.
   void report(bool is_busy) override {
     engine->loop->in_batch([own = ref()] { own->worker_.on_finished(own); }, is_busy);
   }
@@ -97,15 +113,15 @@ class Worker::Running final : public CallScope {
   }
 
   const LinkId link;
-  const Run order;
   std::shared_ptr<const Body> body;
-  Arguments arguments;
   std::atomic<double> fraction = 0;
   std::atomic<bool> has_progress = false;
+  Time began;
   Done done;  // These two are set when it finishes.
   std::shared_ptr<StoredValue> kept;
   // Only the loop uses these.
   bool is_open = true;
+  bool has_reported = false;
   std::size_t missing = 0;
   std::optional<Loop::Timer> limit;
 
@@ -113,7 +129,6 @@ class Worker::Running final : public CallScope {
   RunningRef ref() { return std::static_pointer_cast<Running>(shared_from_this()); }
 
   Worker& worker_;  // Only for steps of the loop.
-  Time began_;
 };
 
 Worker::~Worker() {
@@ -147,7 +162,8 @@ void Worker::on(LinkId link, const Run& run) {
       recipe.needs.empty() ? Result<Resources>(Resources()) : Resources::parse(recipe.needs);
   if (!call->body || recipe.slots == 0 || recipe.slots > engine.slots || !needs ||
       !engine.resources.contains(*needs))
-    return fail(call, {Errc::protocol, "a copy has got a call that it cannot run"}, false);
+    return fail(call, {Errc::protocol, "a copy has got a call that it cannot run"},
+                Blame::function);
   call->needs = *std::move(needs);
   call->arguments = arguments_of(engine, recipe.inputs);
   fetch_inputs(call);
@@ -172,22 +188,29 @@ void Worker::fetch_inputs(const RunningRef& call) {
 }
 
 void Worker::on_input(const RunningRef& call, std::size_t index, Result<Payload> got) {
-  if (!got) return fail(call, got.error(), got.error().code != Errc::result_lost);
+  if (!got)
+    return fail(call, got.error(),
+                got.error().code == Errc::result_lost ? Blame::function : Blame::copy);
   call->arguments[index].value = *std::move(got);
   if (--call->missing > 0) return;
   --fetching_;
   ready_.push_back(call);
 }
 
-void Worker::on_started(const RunningRef& call) {
+void Worker::set_limit(const RunningRef& call, bool counts) {
   if (!call->is_open) return;
+  if (call->limit) parts_.engine.loop->cancel(*call->limit);
+  if (!counts) return;
   call->limit = parts_.engine.loop->after(call->order.recipe->time_limit, [this, call] {
     const Error late{Errc::timed_out, "the function has exceeded its time limit"};
-    fail(call, with_origin(parts_.engine, call->order.recipe->name, late), false);
+    fail(call, with_origin(parts_.engine, call->order.recipe->name, late), Blame::function);
   });
 }
 
 void Worker::on_finished(const RunningRef& call) {
+  if (std::exchange(call->has_reported, true)) return;
+  parts_.history.add(call->order.recipe->name, call->began, call->done.took,
+                     call->done.ending.failure.has_value());
   auto kept = std::move(call->kept);
   if (!call->is_open) return;
   forget(*call);
@@ -198,11 +221,11 @@ void Worker::on_finished(const RunningRef& call) {
   parts_.mesh.send(call->link, std::move(call->done));
 }
 
-void Worker::fail(const RunningRef& call, const Error& why, bool is_interrupted) {
+void Worker::fail(const RunningRef& call, const Error& why, Blame blame) {
   if (!call->is_open) return;
   parts_.mesh.send(call->link, Done{.number = call->order.number,
                                     .ending = Ending::of(why),
-                                    .is_interrupted = is_interrupted,
+                                    .blame = blame,
                                     .took = Duration::max()});
   stop(call);
 }
@@ -228,6 +251,11 @@ void Worker::forget(Running& call) {
 void Worker::on(LinkId link, const Cancel& cancel) {
   const auto owner = owners_.find(link);
   if (owner == owners_.end()) return;
+  if (cancel.if_unstarted) {
+    Returned returned = give_back(owner->second, {cancel.number});
+    if (returned.numbers.empty()) return parts_.mesh.send(link, Started{cancel.number});
+    return parts_.mesh.send(link, std::move(returned));
+  }
   const auto call = owner->second.calls.find(cancel.number);
   if (call != owner->second.calls.end()) stop(auto(call->second));
 }
@@ -261,7 +289,7 @@ void Worker::interrupt_others() {
                   Outcome::maybe};
   for (auto& [link, owner] : owners_) {
     while (!Mesh::is_own(link) && !owner.calls.empty())
-      fail(auto(owner.calls.begin()->second), why, true);
+      fail(auto(owner.calls.begin()->second), why, Blame::copy);
   }
 }
 

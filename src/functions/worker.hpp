@@ -19,6 +19,22 @@ std::optional<Result<std::string>> invoke(const Body&, const ScopeRef&, Argument
 // Says where a function's error came from.
 Error with_origin(const Engine&, const std::string& function, Error);
 
+// A call that this copy runs for its owner.
+class Invocation : public CallScope {
+ public:
+  Invocation(std::shared_ptr<Engine> of, Run call)
+      : CallScope(std::move(of), true), order(std::move(call)) {}
+
+  // Ends it. `report` must follow, unless the `Runner` ends it.
+  virtual void conclude(Result<Payload>, Blame, Time began, Duration took) = 0;
+  // Its time limit counts from now on, or not until the next call.
+  virtual void set_limit(bool counts) = 0;
+
+  const Run order;
+  Arguments arguments;
+  bool runs_alone = false;  // A process has died with it and others.
+};
+
 class Worker {
  public:
   explicit Worker(Parts& parts) : parts_(parts) {}
@@ -46,9 +62,9 @@ class Worker {
 
   void fetch_inputs(const RunningRef&);
   void on_input(const RunningRef&, std::size_t index, Result<Payload>);
-  void on_started(const RunningRef&);
+  void set_limit(const RunningRef&, bool counts);
   void on_finished(const RunningRef&);
-  void fail(const RunningRef&, const Error&, bool is_interrupted);
+  void fail(const RunningRef&, const Error&, Blame);
   void stop(const RunningRef&);
   bool withdraw(Running&);
   void forget(Running&);
