@@ -22,7 +22,8 @@ shutil.copytree(package, staged, ignore=shutil.ignore_patterns("__pycache__"))
 subprocess.run([python, pathlib.Path(source, "tools", "bindings"), "--python", staged], check=True)
 if supervisor:
     (staged / "pylibcluster" / "cluster-supervisor").symlink_to(os.path.abspath(supervisor))
-environment = {**os.environ, "CLUSTER_LIBRARY": os.path.abspath(library), "PYTHONPATH": str(staged),
+environment = {**os.environ, "CLUSTER_TEST_PACKAGES": str(installation.Cache(offline=True).function_packages()),
+               "CLUSTER_LIBRARY": os.path.abspath(library), "PYTHONPATH": str(staged),
                "CLUSTER_HEADER": str(pathlib.Path(source).resolve() / "include" / "cluster" / "c.h")}
 subprocess.run([python, "native_build.py"], cwd=staged, env=environment, check=True)
 if not pytest_arguments:

@@ -81,6 +81,10 @@ class Cache:
         """Returns the interpreter that runs the tests of pylibcluster."""
         return self.own_python("tests", "pytest")
 
+    def function_packages(self) -> pathlib.Path:
+        """Returns a folder with the optional packages that some of those tests add to the path."""
+        return next((self.python(f"functions-{PYTHON}", "numpy", "cloudpickle", interpreter=PYTHON) / "lib").glob("*/site-packages"))
+
     def python_source(self, environment: pathlib.Path, package: str, version: str) -> pathlib.Path:
         """Returns the unpacked source distribution of a package of PyPI."""
         path = environment / f"{package}-{version}"

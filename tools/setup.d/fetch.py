@@ -16,6 +16,7 @@ DOWNLOADS: dict[str, Callable[[installation.Cache], pathlib.Path]] = {
     "mesos-jar": lambda cache: cache.jar("org.apache.mesos:mesos:1.11.0:jar:shaded-protobuf"),
     "mesos-go": mesos_go.install,
     "pytest": installation.Cache.test_python,
+    "numpy": installation.Cache.function_packages,
     "dask": dask_cluster.install,
     "kernel": installation.Cache.kernel,
     "clang-format": lambda cache: cache.python("clang-format-14", "clang-format==14.0.6"),

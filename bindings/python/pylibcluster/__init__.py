@@ -23,10 +23,14 @@ from pylibcluster._errors import (AlreadyExists, Cancelled, Closed, ClusterError
                                   WrongCluster)
 from pylibcluster._events import EventBatch, EventStream, RowChange
 from pylibcluster._executor import ExecutorEvent, Kill, Launch, Shutdown, TaskExecutor
+from pylibcluster._functions.calls import Actor, Actors, CallOptions
+from pylibcluster._functions.copies import FunctionOptions, Functions
+from pylibcluster._functions.executor import Progress
+from pylibcluster._functions.future import Future, RemoteTraceback, WorkerFailed
+from pylibcluster._functions.nested import Call, current_call
 from pylibcluster._handlers import IncomingCall
 from pylibcluster._host_port import DialRequest, HostConnection
 from pylibcluster._http.client import HttpClient, SyncHttpClient
-from pylibcluster._link import RemoteTraceback
 from pylibcluster._log import Log, Writer
 from pylibcluster._log_client import LogClient
 from pylibcluster._log_host import LogHost
@@ -34,7 +38,6 @@ from pylibcluster._log_options import LogOptions, SnapshotPolicy
 from pylibcluster._machine import Entry, StateMachine
 from pylibcluster._node import AgentOptions, Node, NodeStatus, OtherMember
 from pylibcluster._options import show_fields
-from pylibcluster._pool import Progress, WorkerFailed
 from pylibcluster._recipes import Counter, Fence, LeaseLost, Lock, Turn, ticks, until_answered
 from pylibcluster._registry import (Batch, Change, Compare, Delete, KeyValue, Put, RangeResult,
                                     Read, Registry, TransactionResult, Watch)
@@ -70,6 +73,7 @@ __all__ = [
     "TaskExecutor", "TaskOptions", "TaskUpdate", "TimedOut", "TooLarge", "TransactionResult", "Truncated", "Turn", "Unsupported",
     "DialRequest", "HostConnection", "HttpClient", "ResultLost", "SyncClient", "SyncHttpClient", "SyncStream",
     "Watch", "Work", "WorkKind", "WorkMember", "WorkOptions", "WorkSpec", "WorkStatus",
+    "Actor", "Actors", "Call", "CallOptions", "FunctionOptions", "Functions", "Future", "current_call",
     "IncomingCall", "OutgoingCall", "WorkerFailed", "WrongCluster",
     "__version__", "api", "login", "make_secret", "piece_of", "ticks", "until_answered"]
 

@@ -2,32 +2,29 @@
 from __future__ import annotations
 
 import functools
-import itertools
 import json
 import os
 import sys
 import threading
 import weakref
-from concurrent.futures import Executor, Future
 from pathlib import Path
-from types import TracebackType
-from typing import Any, Callable, Iterable, Iterator, Mapping, ParamSpec, Self, Sequence, TypedDict, TypeVar, Unpack
+from typing import Any, Callable, Iterable, Mapping, Sequence, TypedDict, Unpack
 
 from pylibcluster._discovery import find_cluster, find_token
-from pylibcluster._errors import Closed, InvalidArgument
+from pylibcluster._errors import InvalidArgument
+from pylibcluster._functions.executor import Pool, PoolExecutor
+from pylibcluster._functions.future import Request
+from pylibcluster._functions.job import JobWorkers, Plan
+from pylibcluster._functions.sending import Modules, Pickler, by_value, main_script, read_files
+from pylibcluster._functions.workers import make_setup, refuse_in_worker
 from pylibcluster._library import listed
 from pylibcluster._options import check_options
-from pylibcluster._pool import Call, Function, Plan, Pool, Progress
 from pylibcluster._resources import Resources
 from pylibcluster._scheduler import setting_text
-from pylibcluster._sending import Modules, by_value, dump_arguments, dumps, main_script, read_files
 from pylibcluster._submitter import ABANDON_AFTER
-from pylibcluster._worker import FUNCTIONS_MAX
 from pylibcluster.api import AgentInfo, JobSpec
 
 WORKERS_MAX = 64  # By default.
-_Given = ParamSpec("_Given")
-_Result = TypeVar("_Result")
 
 
 class ClusterOptions(TypedDict, total=False):
@@ -46,6 +43,8 @@ class ClusterOptions(TypedDict, total=False):
     python: str  # The interpreter. Default: the path of this one, or python3 where that is missing.
     settings: Mapping[str, Any]  # Volumes, placement and more, with the keys of docs/reference/jobfile.md.
     attempts: int  # How often a function is begun if its workers die. Default: 3.
+    initializer: Callable[..., object]  # Each worker calls it first.
+    initargs: Iterable[Any]
     output: bool  # Whether to print here what functions print. Default: True.
     progress: bool  # Whether to show on a terminal how many calls have ended. Default: False.
     certificates: str  # A folder of `cluster certs`. Default: CLUSTER_CERTS, or that of `cluster up`.
@@ -83,7 +82,8 @@ def job_with_settings(file: dict[str, Any], settings: Mapping[str, Any]) -> JobS
     return JobSpec.parse(json.dumps(file), file_name="settings")
 
 
-def _worker_job(given: ClusterOptions, need: Resources, agents: Sequence[AgentInfo], command: list[str]) -> JobSpec:
+def _worker_job(given: ClusterOptions, need: Resources, agents: Sequence[AgentInfo],
+                command: list[str]) -> tuple[JobSpec, Resources]:
     totals = [Resources(";".join(f"{name}:{amount}" for name, amount in agent.total.items() if not isinstance(amount, str)))
               for agent in agents if agent.state == "registered" and agent.mode == "active"]
     need = _worker_resources(need, totals)
@@ -97,10 +97,10 @@ def _worker_job(given: ClusterOptions, need: Resources, agents: Sequence[AgentIn
     job = job_with_settings(file, given.get("settings", {}))
     job.name = given.get("name") or Path(sys.argv[0]).name.removeprefix("-c") or "python"
     job.stages[0].command.argv = command
-    return job
+    return job, need
 
 
-class Cluster(Executor):
+class Cluster(PoolExecutor):
     """Runs functions of this program on a cluster, as `concurrent.futures.ProcessPoolExecutor` does
     on one machine:
 
@@ -120,86 +120,36 @@ class Cluster(Executor):
                             "for a node of this process, write Cluster(node.masters())")
         if isinstance(masters, int):
             raise TypeError(f"the first argument is an address; write Cluster(workers={masters})")
-        if options.get("workers", 1) < 1:
-            raise ValueError("workers must be at least 1")
+        if options.get("workers", 1) < 1 or options.get("attempts", 1) < 1:
+            raise ValueError("workers and attempts must be at least 1")
+        if not callable(options.get("initializer") or print):
+            raise TypeError("initializer must be a callable")
         self._masters = masters
         self._options = options
         self._starting = threading.Lock()
-        self._pool: Pool | None = None
-        self._process = 0  # It has started the pool.
-        numbers = itertools.count()
-        # Workers know a function by its number, so equal ones are sent once.
-        self._function = functools.lru_cache(FUNCTIONS_MAX)(
-            lambda data, name, chunk: Function(name, data, next(numbers), chunk))
-
-    def submit(self, fn: Callable[_Given, _Result], /, *args: _Given.args,
-               **kwargs: _Given.kwargs) -> Future[_Result]:
-        """Calls `fn` on a worker. What cannot be sent there is an exception of the future."""
-        pool = self._start()
-        try:
-            function = fn if isinstance(fn, Function) else self._function(dumps(fn), _name_of(fn), 0)
-            call = Call(function, dump_arguments((args, kwargs)))
-        except Exception as problem:  # Pickling a value may raise anything.
-            failed: Future[_Result] = Future()
-            failed.set_exception(problem)
-            return failed
-        pool.add(call)
-        return call
-
-    def map(self, fn: Callable[..., _Result], *iterables: Iterable[Any], timeout: float | None = None,
-            chunksize: int | None = None, **more: Any) -> Iterator[_Result]:
-        """Calls `fn` with each input and yields the results in their order. Without a `chunksize`,
-        workers get as many inputs at once as take them about a tenth of a second."""
-        if chunksize is not None and chunksize < 1:
-            raise ValueError("chunksize must be at least 1")
-        prepared: Any = self._function(dumps(fn), _name_of(fn), chunksize or 0)
-        return super().map(prepared, *iterables, timeout=timeout, **more)
+        self._request = Request("", attempts=options.get("attempts", 3))
+        self._is_shut_down = False
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         """Ends the workers after the last call. Without `wait` the program ends only after them."""
-        if self._pool is None or self._process != os.getpid():
-            return
-        self._pool.close(cancel_futures)
-        if wait:
-            try:
-                self._pool.wait()
-            except BaseException:  # Ctrl-C.
-                self.terminate_workers()
-                raise
+        self._is_shut_down = True
+        super().shutdown(wait, cancel_futures=cancel_futures)
 
-    def terminate_workers(self) -> None:
-        """Ends all workers at once, with the functions that they run."""
-        if self._pool is not None and self._process == os.getpid():
-            self._pool.stop()
-            self._pool.wait()
-
-    def progress(self) -> Progress:
-        return Progress(0, 0, 0) if self._pool is None else self._pool.progress()
-
-    def __enter__(self) -> Self:
-        self._start()
-        return self
-
-    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None,
-                 trace: TracebackType | None) -> None:
-        if kind is None or issubclass(kind, Exception):
-            self.shutdown()
-        else:  # Ctrl-C, or the program is to exit.
-            self.terminate_workers()
-
-    def _start(self) -> Pool:
-        if self._process not in (0, os.getpid()):
-            raise Closed("this object belongs to the parent process; make a new one after fork()", name="closed")
+    def _started(self) -> Pool:
         with self._starting:
             if self._pool is None:
-                if "CLUSTER_IMPORTS_MAIN" in os.environ:
-                    raise RuntimeError("a worker imports this program, which would start workers again: put what "
-                                       "begins the work below `if __name__ == \"__main__\":`")
-                self._pool, self._process = Pool(self._plan()), os.getpid()
-                weakref.finalize(self, self._pool.close, False).atexit = False
+                if self._is_shut_down:
+                    raise RuntimeError("cannot schedule new futures after shutdown")
+                refuse_in_worker()
+                # Functions that are sent by value would not see the globals that an initializer sets.
+                pickler = Pickler(main_script() is not None and (by_value() is None or bool(self._options.get("initializer"))))
+                plan = self._plan(pickler)
+                workers = JobWorkers(plan)
+                self._pool = Pool(workers.engine, pickler, workers.ready.__len__, workers.finish, plan.shows_progress)
+                weakref.finalize(self, self._pool.begin_to_close).atexit = False
             return self._pool
 
-    def _plan(self) -> Plan:
+    def _plan(self, pickler: Pickler) -> Plan:
         given = self._options
         try:
             need = Resources(given.get("resources", ""))
@@ -213,12 +163,7 @@ class Cluster(Executor):
             token=find_token(given.get("token")), project=given.get("project", ""),
             make_job=functools.partial(_worker_job, given, need),
             pythons=(given.get("python", sys.executable), given.get("python", "python3")),
-            setup={"environment": {**own, **given.get("environment", {})}, "files": read_files(given.get("files", ())),
-                   "arguments": sys.argv, "path": sys.path, "version": sys.version_info[:2],
-                   "main": main_script(), "by_value": by_value() is not None},
-            modules=Modules(["cloudpickle", *given.get("modules", ())]), attempts=given.get("attempts", 3),
+            setup=make_setup(pickler, given.get("initializer"), given.get("initargs", ()), is_local=False, origin="",
+                             environment={**own, **given.get("environment", {})}, files=read_files(given.get("files", ()))),
+            modules=Modules(["cloudpickle", *given.get("modules", ())], with_data=True),
             shows_output=given.get("output", True), shows_progress=given.get("progress", False))
-
-
-def _name_of(function: Callable[..., Any]) -> str:
-    return str(getattr(function, "__qualname__", None) or repr(function))

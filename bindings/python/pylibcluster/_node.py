@@ -11,6 +11,8 @@ from pylibcluster._client import Client
 from pylibcluster._connection import Connection
 from pylibcluster._enrollment import Enrollment, enrollment_options
 from pylibcluster._errors import Closed, ClusterError, InvalidArgument, Unsupported
+from pylibcluster._functions.copies import FunctionOptions, Functions
+from pylibcluster._functions.workers import refuse_in_worker
 from pylibcluster._library import Arguments, FilePath, c_string, check, ffi, lib, listed, text
 from pylibcluster._replica import log_times, roles
 from pylibcluster._options import check_options
@@ -145,6 +147,7 @@ class Node(Part):
         members. `token` is for requests that tools make through the socket of a node that is no
         member. `web` serves the web UI at an address, "127.0.0.1:5050".
         """
+        refuse_in_worker()
         if peers:
             enrollment = enrollment or Enrollment()
             enrollment = replace(enrollment, peers=peers, secret=enrollment.secret if secret is None else secret)
@@ -264,6 +267,17 @@ class Node(Part):
 
         async def open_it() -> Work:
             return await Work._open(self.registry, options, self._node)
+
+        return Opening(open_it())
+
+    def functions(self, **options: Unpack[FunctionOptions]) -> Opening[Functions]:
+        """Lets the copies run each other's functions. It opens a `Work` of its own."""
+        check_options("functions()", options, FunctionOptions)
+
+        async def open_it() -> Functions:
+            functions = Functions.__new__(Functions)
+            await functions._open_on(self, options, None)
+            return functions
 
         return Opening(open_it())
 

@@ -59,3 +59,18 @@ REUSED = Block(bytearray(1 << 17))
 def refill(value):
     REUSED.data[-1] = value
     return REUSED
+
+
+def increment(block):
+    block.data[0] += 1
+    return block.data[0]
+
+
+def bytes_read():
+    return int(pathlib.Path("/proc/self/io").read_text().split()[1])
+
+
+def touch_and_compute(path):
+    """No other thread runs meanwhile."""
+    pathlib.Path(path).touch()
+    return sum(range(10**15))

@@ -13,7 +13,8 @@ import time
 import pytest
 
 import pylibcluster as cluster
-from cluster_functions import Block, Odd, die_once, double, fail, refill, scale, touch_and_wait, wait_for
+from cluster_functions import (Block, Odd, bytes_read, die_once, double, fail, increment, refill, scale, touch_and_compute,
+                               touch_and_wait, wait_for)
 from conftest import PATIENCE, free_port, supervisor
 
 EXAMPLES = pathlib.Path(__file__).parent.parent / "examples"
@@ -120,8 +121,49 @@ def test_a_function_whose_worker_died_runs_again_a_few_times(two, tmp_path):
     others = two.map(double, range(200))
     assert two.submit(die_once, str(tmp_path / "died")).result(PATIENCE) == "survived"
     assert list(others) == [2 * x for x in range(200)]
-    with pytest.raises(cluster.WorkerFailed, match="_exit was tried 3 times.*exited with code 5"):
+    with pytest.raises(cluster.WorkerFailed, match="_exit.*all its attempts.*exited with code 5"):
         two.submit(os._exit, 5).result(PATIENCE)
+
+
+def test_a_value_is_sent_once_and_an_initializer_runs_first(up):
+    def read_by_worker():
+        return made.submit(bytes_read).result(PATIENCE)
+
+    with cluster.Cluster(workers=1, resources="mem:128", initializer=os.chdir, initargs=["/usr"]) as made:
+        shared = made.put(Block(bytearray(8 << 20)))
+        before = read_by_worker()
+        assert list(made.map(increment, [shared] * 20)) == [1] * 20
+        assert 8 << 20 < read_by_worker() - before < 9 << 20
+        assert made.submit(os.path.join, made.submit(os.getcwd), "bin").result(PATIENCE) == "/usr/bin"
+    with (cluster.Cluster(workers=1, initializer=fail, initargs=[3], output=False) as broken,
+          pytest.raises(cluster.WorkerFailed, match="3 is odd")):
+        broken.submit(abs, 1).result(PATIENCE)
+
+
+def test_a_running_call_is_stopped_and_its_worker_replaced(up, tmp_path):
+    with cluster.Cluster(workers=1, resources="mem:64") as made:
+        for function in (touch_and_wait, touch_and_compute):
+            running = made.submit(function, str(tmp_path / function.__name__))
+            wait_for(tmp_path / function.__name__)
+            assert (running.cancel(), running.stop()) == (False, True)
+            assert made.submit(abs, -1).result(PATIENCE) == 1
+
+
+KILLED_SCRIPT = """
+import os, signal
+from cluster_functions import touch_and_compute, wait_for
+from pylibcluster import Cluster
+cluster = Cluster(workers=1, resources="mem:64", name="orphan")
+cluster.submit(touch_and_compute, os.path.abspath("begun"))
+wait_for("begun")
+os.kill(os.getpid(), signal.SIGKILL)
+"""
+
+
+def test_workers_end_with_the_connection_of_a_killed_program(up, tmp_path):
+    path = f"{os.path.dirname(__file__)}:{os.environ['PYTHONPATH']}"
+    assert run_script(tmp_path, KILLED_SCRIPT, env={**os.environ, "PYTHONPATH": path}).returncode == -9
+    subprocess.run([program, "wait", "orphan"], check=True, timeout=PATIENCE / 2)
 
 
 SCRIPT = """

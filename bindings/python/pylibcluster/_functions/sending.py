@@ -1,4 +1,4 @@
-"""Prepares what a `Cluster` sends to its workers: functions, values, and the text of the program's modules."""
+"""Prepares what workers get: functions, values, and the text of the program's modules."""
 from __future__ import annotations
 
 import contextlib
@@ -6,17 +6,21 @@ import functools
 import importlib
 import os
 import pickle
+import re
 import sys
+import types
 import warnings
 from importlib.machinery import ModuleSpec
 from importlib.util import decode_source
 from pathlib import Path
-from typing import Any, Callable, Collection, Sequence, TypeVar
+from typing import Any, Callable, Collection, Sequence
 
-from pylibcluster._worker import Files, Pickled, Source, pickled, uses_main
+from pylibcluster._functions.program import Files, Source
+from pylibcluster._functions.values import Parts, dump
 
 PACKAGE_DATA_MAX = 64 << 20
-_Form = TypeVar("_Form", bound=Pickled)
+FUNCTIONS_MAX = 1024
+MAIN = re.compile(b"__main__")  # Unlike `in`, this searches any buffer.
 
 
 @functools.cache
@@ -40,40 +44,47 @@ def main_script() -> tuple[str, str, str] | None:
     return decode_source(file.read_bytes()), str(file), getattr(main, "__package__", None) or ""
 
 
-def dumps(function: Any) -> bytes:
-    return _pickle(lambda dump: bytes(dump(function, 5)))
+class Pickler:
+    """`names_main`: workers import the main script, so what it defines is sent by its name."""
 
+    def __init__(self, names_main: bool) -> None:
+        self._names_main = names_main
+        self._functions: dict[Any, bytes] = {}
 
-def dump_arguments(value: Any) -> Pickled:
-    """Copies large buffers once, because the caller may change them before they are sent."""
-    data = _pickle(lambda dump: pickled(value, dump))
-    if isinstance(data, bytes):
-        return data
-    return [data[0], *(pickle.PickleBuffer(bytearray(buffer)) for buffer in data[1:])]
+    def function(self, function: Callable[..., Any]) -> Parts:
+        is_plain = type(function) is types.FunctionType or (
+            type(function) is types.BuiltinFunctionType and isinstance(function.__self__, types.ModuleType))
+        if not is_plain:
+            return self.value(function)
+        if (known := self._functions.get(function)) is not None:
+            return known
+        if function.__module__ == "__main__" and not self._names_main:
+            return self.value(function)
+        try:
+            pickle.dumps(function)
+        except Exception:  # It has no global name.
+            return self.value(function)
+        if len(self._functions) >= FUNCTIONS_MAX:
+            self._functions.clear()
+        # It is the same in the program and in its workers, as calls with a key require.
+        module = "__main__" if function.__module__ == "__mp_main__" else function.__module__
+        return self._functions.setdefault(function, b"\x80\x04c" + f"{module}\n{function.__qualname__}\n.".encode())
 
-
-def size_of(data: Pickled) -> int:
-    return len(data) if isinstance(data, bytes) else sum(memoryview(part).nbytes for part in data)
-
-
-def _pickle(make: Callable[[Callable[..., bytes]], _Form]) -> _Form:
-    """Pickles a value for workers. Raises a `TypeError` that says what to do if that is impossible."""
-    problem = None
-    try:
-        data = make(pickle.dumps)
-        if not uses_main(data):
-            return data
-    except Exception as raised:  # Values may raise anything.
-        problem = raised
-    if (cloudpickle := by_value()) is not None:
-        return make(cloudpickle.dumps)
-    if problem is None and main_script() is not None:
-        return data
-    why = f"cannot send this to a worker: {problem or 'an interactive program has no file for the workers to import'}"
-    if not isinstance(problem, TypeError):  # It is a function or a class that has no global name.
-        why += (". That works if the package cloudpickle is installed here: apt-get install python3-cloudpickle, or "
-                "pip install cloudpickle")
-    raise TypeError(why) from problem
+    def value(self, value: Any, dumps: Callable[..., bytes] = pickle.dumps) -> Parts:
+        """Raises a `TypeError` that says what to do if it cannot be sent."""
+        problem = None
+        try:
+            data = dump(value, dumps)
+            if self._names_main or not MAIN.search(data if isinstance(data, bytes) else data[min(2, len(data) - 1)]):
+                return data
+        except Exception as raised:  # Values may raise anything.
+            problem = raised
+        if (cloudpickle := by_value()) is not None:
+            return dump(value, cloudpickle.dumps)
+        why = f"cannot send this to a worker: {problem or 'an interactive program has no file for the workers to import'}"
+        if not isinstance(problem, TypeError):  # It is a function or a class that has no global name.
+            why += ". That works if the package cloudpickle is installed here: pip install cloudpickle"
+        raise TypeError(why) from problem
 
 
 def _find(name: str) -> ModuleSpec | None:
@@ -101,7 +112,8 @@ class Modules:
     """The modules that workers get from the program. Each is read once, so all workers run one version:
     those that are imported when the pool starts are read then, and the others on their first use."""
 
-    def __init__(self, installed: Collection[str]) -> None:
+    def __init__(self, installed: Collection[str], with_data: bool) -> None:
+        self._with_data = with_data
         self._installed = installed
         self._read = functools.cache(lambda file: decode_source(Path(file).read_bytes()))
         self._sources: dict[str, Source | None] = {}
@@ -132,7 +144,7 @@ class Modules:
         if (spec := self._spec_of(name)) is None:
             return None
         is_package = spec.submodule_search_locations is not None
-        data = {} if "." in name else _data_of(name, list(spec.submodule_search_locations or []))
+        data = {} if "." in name or not self._with_data else _data_of(name, list(spec.submodule_search_locations or []))
         if not spec.has_location:  # A folder without an `__init__.py`.
             return ("", f"<{name}>", True, data) if is_package else None
         file = str(spec.origin)

@@ -1,0 +1,1 @@
+"""A program's own functions in worker processes. The library schedules them."""
