@@ -22,6 +22,7 @@ nav:
       - Run an application: start/tutorial-laptop.md
       - Three machines: start/tutorial-machines.md
       - Embed a cluster: start/tutorial-embedding.md
+      - Run your functions: start/tutorial-functions.md
       - Embedding: start/embedding.md
       - Coming from Compose: start/from-compose.md
       - Coming from Kubernetes: start/from-kubernetes.md
@@ -45,6 +46,8 @@ nav:
       - Sharding work: concepts/sharding-work.md
       - Calls between copies: concepts/calls.md
       - Functions and actors: concepts/functions.md
+      - Functions in Python: library/functions-python.md
+      - Functions in Go: library/functions-go.md
       - Allocator: concepts/allocator.md
       - Membership: concepts/membership.md
       - Priorities, labels and addresses: concepts/members.md

@@ -1,12 +1,14 @@
 // link: cluster::functions
-// Reads arbitrary bytes as the messages of a link, a batch for an actor, and stored rows. What is
-// accepted stays the same if it is sent again.
+// Reads arbitrary bytes as the messages of a link, the frames of a worker, a batch for an actor,
+// and stored rows. What is accepted stays the same if it is sent again.
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
 
 #include "base/check.hpp"
+#include "functions/history.hpp"
+#include "functions/processes/frames.hpp"
 #include "functions/rows.hpp"
 
 namespace {
@@ -28,6 +30,16 @@ void read_row(ByteView bytes) {
   CLUSTER_CHECK(again && encode_value(*again) == encode_value(*row), "a row stays the same");
 }
 
+void read_frames(ByteView bytes) {
+  for (auto frame = ProcessFrame::take(bytes); frame && *frame; frame = ProcessFrame::take(bytes)) {
+    while ((*frame)->has_numbers()) {
+      const ByteView text = (*frame)->text();
+      CLUSTER_CHECK(text.empty() || text.data() + text.size() <= bytes.data(),
+                    "it is in its frame");
+    }
+  }
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -38,6 +50,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string sent = encoded(messages);
   rest = sent;
   CLUSTER_CHECK(take_messages(rest, again) && encoded(again) == sent, "messages stay the same");
+  read_frames(bytes);
+  read_row<std::vector<History::Span>>(bytes);
+  read_row<ValuePlace>(bytes);
   read_row<Batch>(bytes);
   read_row<BatchResponse>(bytes);
   read_row<ActorRow>(bytes);
@@ -52,10 +67,14 @@ std::vector<std::string> fuzz_corpus() {
       {.data = Bytes("abc")}, {.items = 1}, {.ref = ValueRef{1, "a", 2, 3}}};
   const RecipeRef recipe{std::make_shared<const Recipe>(Recipe{.name = "f", .inputs = inputs})};
   const Ending ending = Ending::of(Error{Errc::failed, "why"});
-  return {encoded({Offer{.functions = {1, 2}}, Run{.recipe = recipe}, Cancel{1}, Reclaim{{1}},
+  std::string frame;
+  ProcessFrame::append_head(frame, FrameKind::results, std::vector<std::int64_t>{1, 2}, 3);
+  return {frame + "abc",
+          encoded({Offer{.functions = {1, 2}}, Run{.recipe = recipe}, Cancel{1}, Reclaim{{1}},
                    Load{}, Returned{{1}}, Done{1, ending}, Progress{}, Locate{}, Located{}, Holds{},
                    Free{}, Keyed{.key = "k", .recipe = recipe}, KeyedNews{.ending = ending}}),
           encode_value(Batch{"type", 1, 2, {{3, inputs}}}),
           encode_value(ActorRow{"{a:i4,}", Bytes("state"), {{.endings = {ending}}}}),
-          encode_value(ResultRow{"digest", ending}), "{a:{b:s,},}{a:{b:s,c:{},},}"};
+          encode_value(ResultRow{"digest", ending}),
+          "{a:{b:s,},}{a:{b:s,c:{},},}"};
 }

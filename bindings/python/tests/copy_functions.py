@@ -87,7 +87,8 @@ def scale(array):
 
 
 def where(size):
-    return os.getppid(), bytes(size)
+    """Returns the process of this copy, and a large value."""
+    return int(pathlib.Path(f"/proc/{os.getppid()}/stat").read_text().rpartition(") ")[2].split()[1]), bytes(size)
 
 
 class Account:

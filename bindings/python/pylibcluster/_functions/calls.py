@@ -4,6 +4,7 @@ from __future__ import annotations
 import copy
 import dataclasses
 import functools
+import importlib
 import io
 import itertools
 import math
@@ -97,7 +98,7 @@ class Caller(Executor):
         for name in {"attempts", "slots"} & changes.keys():
             if not isinstance(changes[name], int) or not 1 <= changes[name] < 2**32:
                 raise InvalidArgument(f"{name} must be a whole number of at least 1")
-        return _WithOptions(self, dataclasses.replace(self._request, **changes))
+        return _WithOptions(self, self._request._replace(**changes))
 
     def _submit(self, request: Request, function: Any, args: tuple[Any, ...], kwargs: dict[str, Any]) -> Future[Any]:
         port, pickler = self._open()
@@ -129,7 +130,7 @@ class Caller(Executor):
 
 @functools.lru_cache(REQUESTS_MAX)
 def _with_label(request: Request, label: str) -> Request:
-    return dataclasses.replace(request, label=label)
+    return request._replace(label=label)
 
 
 def _put(port: Port, parts: Parts) -> Future[Any]:
@@ -178,7 +179,7 @@ class _Mapping(Executor):
     def submit(self, fn: Callable[..., _Result], /, *args: Any, **kwargs: Any) -> Future[_Result]:
         request = self._request
         if request.key:
-            request = dataclasses.replace(request, key=b"%s/%d" % (request.key, next(self._indexes)))
+            request = request._replace(key=b"%s/%d" % (request.key, next(self._indexes)))
         return self._caller._submit(request, self._function, args, kwargs)
 
 
@@ -202,8 +203,7 @@ class Actors(Generic[_Actor]):
         return self._call(name, None, (), {})
 
     def _call(self, actor: str, method: str | None, args: tuple[Any, ...], kwargs: dict[str, Any]) -> Future[Any]:
-        from pylibcluster._functions.nested import current_call
-        caller = self._caller or current_call()
+        caller = self._caller or importlib.import_module("pylibcluster._functions.nested").current_call()
         if method not in self._methods:
             self._methods[method] = _Prepared(METHOD + joined(caller._open()[1].value((self._kind, method, self._is_saved))))
         request = Request("", actor_type=self._name, actor=actor.encode(errors="surrogateescape"))

@@ -105,7 +105,7 @@ class Functions(PoolExecutor, Part):
         try:
             work.engine = engine = Engine(functools.partial(lib.cluster_functions_open, work._handle()),
                                           options.get("slots", -1), options.get("resources"), options.get("memory_max", 0))
-            work.workers = LocalWorkers(engine, setup, Modules((), with_data=False))
+            work.workers = LocalWorkers(engine, setup, Modules((), with_data=False), options.get("slots") != 0)
         except BaseException:
             await work.close()
             raise

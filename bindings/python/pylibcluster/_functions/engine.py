@@ -26,6 +26,17 @@ WAIT_SLICE = 0.1  # A wait in the library does not see Ctrl-C.
 REQUESTS_MAX = 1024
 
 
+_engines: weakref.WeakSet[Engine] = weakref.WeakSet()
+
+
+def _refuse_in_child() -> None:
+    for engine in _engines:
+        engine.refusal = lambda: Closed("this object belongs to the parent process; make a new one after fork()", name="closed")
+
+
+os.register_at_fork(after_in_child=_refuse_in_child)
+
+
 class EventThread:
     """Passes the events of a queue to `handle`, in batches."""
 
@@ -49,6 +60,12 @@ class EventThread:
             handle(events)
             if any(event[0] == END_TAG for event in events):
                 return
+
+
+def _rows_of(value: Parts | Future[Any]) -> list[tuple[Any, ...]]:
+    if not isinstance(value, Future):
+        return [((ffi.from_buffer(part), len(part)), 0, index > 0) for index, part in enumerate(value)]
+    return [((ffi.NULL, 0), value._number)] if value._data is None else _rows_of([value._data])
 
 
 class Engine:
@@ -81,6 +98,7 @@ class Engine:
             self._events.close()
             raise problem
         self._handle: Any = out[0]
+        _engines.add(self)
 
     @contextlib.contextmanager
     def handle(self) -> Iterator[Any]:
@@ -104,13 +122,10 @@ class Engine:
                     raise self.refusal()
                 rows: list[tuple[Any, ...]] = []
                 for one in inputs:
-                    value = one._data if isinstance(one, Future) else one
-                    if isinstance(value, bytes):
-                        rows.append(((ffi.from_buffer(value), len(value)), 0, 0))
-                    elif value is None:
-                        rows.append(((ffi.NULL, 0), getattr(one, "_number"), 0))
+                    if type(one) is bytes:
+                        rows.append(((ffi.from_buffer(one), len(one)),))
                     else:
-                        rows += [((ffi.from_buffer(part), len(part)), 0, i) for i, part in enumerate(value)]
+                        rows += _rows_of(one)
                 self.pending[tag] = future
                 code = lib.cluster_functions_submit(self._handle, how[0], rows, len(rows), [tag])
                 if code == 0:

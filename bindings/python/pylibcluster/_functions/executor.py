@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from types import TracebackType
 from typing import Any, Callable, Self
 
-from pylibcluster._errors import Cancelled, Closed
+from pylibcluster._errors import Cancelled
 from pylibcluster._functions.calls import Caller
 from pylibcluster._functions.engine import Engine
 from pylibcluster._functions.future import Future
@@ -115,8 +115,6 @@ class PoolExecutor(Caller):
 
     def _open(self) -> tuple[Engine, Pickler]:
         pool = self._pool or self._started()
-        if pool.engine.process != os.getpid():
-            raise Closed("this object belongs to the parent process; make a new one after fork()", name="closed")
         if pool.engine.refusal is not None:
             raise pool.engine.refusal()
         return pool.engine, pool.pickler

@@ -8,8 +8,7 @@ import time
 from concurrent.futures import BrokenExecutor, CancelledError
 from concurrent.futures._base import CANCELLED_AND_NOTIFIED as CANCELLED
 from concurrent.futures._base import FINISHED, PENDING
-from dataclasses import dataclass
-from typing import Any, Callable, Generator, Protocol, Sequence, TypeVar
+from typing import Any, Callable, Generator, NamedTuple, Protocol, Sequence, TypeVar
 
 from pylibcluster._errors import ClusterError, error_of
 from pylibcluster._functions import values
@@ -32,8 +31,7 @@ class RemoteTraceback(Exception):
         return f"\n\"\"\"\n{self.args[0]}\"\"\""
 
 
-@dataclass(frozen=True, slots=True)
-class Request:
+class Request(NamedTuple):
     """All of a call but its inputs. Times are in milliseconds."""
     label: str
     key: bytes = b""
@@ -101,6 +99,7 @@ class Future(concurrent.futures.Future[_Result]):
     _observers: tuple[Callable[[float], object], ...] = ()
     _number = 0
     _has_key = False
+    _has_lock = False
 
     def __init__(self, port: Port) -> None:
         self._port = port
@@ -109,8 +108,8 @@ class Future(concurrent.futures.Future[_Result]):
         if name not in _LOCKED:
             raise AttributeError(f"a future has no attribute {name}; its value is `result()`")
         with _unlocked:
-            if "_condition" not in self.__dict__:
-                self.__dict__.update(_waiters=[], _done_callbacks=[], _condition=threading.Condition())
+            if not self._has_lock:
+                self.__dict__.update(_waiters=[], _done_callbacks=[], _condition=threading.Condition(), _has_lock=True)
         if self._state is PENDING:
             self._port.expect(self._number)
         return self.__dict__[name]
@@ -233,7 +232,8 @@ class Future(concurrent.futures.Future[_Result]):
 
     def _end_with(self, data: bytes) -> None:
         self._data = data
-        self._end(FINISHED, *self._decode(data))
+        result, problem = self._decode(data)
+        self._end(FINISHED, result, problem)
 
     def _end_large(self) -> None:
         self._large = Large(self._port, self._number)
@@ -247,7 +247,7 @@ class Future(concurrent.futures.Future[_Result]):
 
     def _end(self, state: str, result: Any = None, problem: BaseException | None = None, is_loaded: bool = True) -> None:
         with _unlocked:
-            if "_condition" not in self.__dict__:
+            if not self._has_lock:
                 if self._state is PENDING:
                     self._result, self._exception, self._is_loaded, self._state = result, problem, is_loaded, state
                 return

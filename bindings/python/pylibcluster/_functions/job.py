@@ -23,10 +23,10 @@ from pylibcluster._errors import ClusterError
 from pylibcluster._functions import frames
 from pylibcluster._functions.engine import Engine
 from pylibcluster._functions.future import WorkerFailed
-from pylibcluster._functions.relay import CHOOSE, CONNECT, LEFT, READY, WAIT, Relay
+from pylibcluster._functions.relay import CHOOSE, CONNECT, LEFT, READY, WAIT, Relay, boot_text
 from pylibcluster._functions.sending import Modules
 from pylibcluster._functions.worker import DISCONNECTED
-from pylibcluster._functions.workers import Workers, boot_text, how_ended
+from pylibcluster._functions.workers import Workers, how_ended
 from pylibcluster._library import lib
 from pylibcluster._resources import Resources
 from pylibcluster._submitter import choose_project

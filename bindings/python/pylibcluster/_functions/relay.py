@@ -7,13 +7,17 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
+import inspect
+import json
 import socket
 from typing import Any, Callable
 
 from pylibcluster._client import Client
 from pylibcluster._errors import ClusterError
+from pylibcluster._functions import frames, program, values, worker
 from pylibcluster._functions.worker import DISCONNECTED, FINISHED
-from pylibcluster._functions.workers import BOOT, DEFAULT_VARIABLES
+from pylibcluster._functions.workers import DEFAULT_VARIABLES
 from pylibcluster._library import bytes_at, c_string, ffi, lib, text
 from pylibcluster._runtime import Event
 from pylibcluster.api import ExecSession
@@ -22,6 +26,21 @@ WRITE_MAX = 1 << 20  # The library copies this many bytes at a time.
 READY = "ready in "
 LEFT = "left"
 
+# Defines `serve`, which reads the worker's modules from its connection.
+BOOT = """
+import json, os, sys, types
+def serve(source, sink):
+    def read(size):
+        data = b""
+        while len(data) < size:
+            data += os.read(source, size - len(data)) or sys.exit(75)
+        return data
+    for name, text in json.loads(read(int(read(8)))):
+        module = sys.modules[name] = types.ModuleType(name)
+        module.__package__ = name.rpartition(".")[0]
+        exec(compile(text, name, "exec"), module.__dict__)
+    sys.exit(module.serve(source, sink))
+"""
 # Runs in the task: waits for the descriptors of a connection, and runs a worker with them. It does so again if that one
 # dies, and exits with 0 if the program has gone, because the job would start it again after a failure.
 WAIT = BOOT + f"""
@@ -86,6 +105,12 @@ for python in "$0" "$other"; do
 done
 echo "${mark}there is no $python"
 exit 127"""
+
+
+@functools.cache
+def boot_text() -> bytes:
+    text = json.dumps([(one.__name__, inspect.getsource(one)) for one in (values, frames, program, worker)]).encode()
+    return b"%8d" % len(text) + text
 
 
 class Relay:

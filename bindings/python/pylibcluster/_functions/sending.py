@@ -52,9 +52,8 @@ class Pickler:
         self._functions: dict[Any, bytes] = {}
 
     def function(self, function: Callable[..., Any]) -> Parts:
-        is_plain = type(function) is types.FunctionType or (
-            type(function) is types.BuiltinFunctionType and isinstance(function.__self__, types.ModuleType))
-        if not is_plain:
+        if type(function) is not types.FunctionType and not (
+                type(function) is types.BuiltinFunctionType and isinstance(function.__self__, types.ModuleType)):
             return self.value(function)
         if (known := self._functions.get(function)) is not None:
             return known

@@ -16,10 +16,10 @@ from typing import Any, Callable, Union
 BUFFERS = b"B"  # 7 zeros, a count, the sizes of a pickle and its buffers, and each of them aligned.
 FAILURE = b"E"  # A pickle of an exception's bytes and its traceback.
 METHOD = b"M"  # A pickle of an actor's class, the method's name, and whether the state is saved.
-SMALL_MAX = 1 << 16  # Buffers of this size stay outside of pickles, so that they are not copied.
+SMALL_MAX = 1 << 16  # The library keeps larger values where they are.
 ALIGNMENT = 64
 
-Parts = Union[bytes, list[Any]]  # A small pickle, or buffers that are one value together.
+Parts = Union[bytes, list[Any]]  # A small value, or the parts of a large one.
 Data = Union[bytes, bytearray, mmap.mmap]
 Dumps = Callable[..., bytes]
 
@@ -44,24 +44,18 @@ sys.modules.setdefault("cluster_values", sys.modules[__name__])
 
 def dump(value: Any, dumps: Dumps = pickle.dumps) -> Parts:
     """The result shares the memory of the value's large buffers."""
-    buffers: list[memoryview] = []
-
-    def is_in_band(buffer: pickle.PickleBuffer) -> bool:
-        raw = buffer.raw()
-        if raw.nbytes >= SMALL_MAX:
-            buffers.append(raw)
-        return raw.nbytes < SMALL_MAX
-
-    data = dumps(value, 5, buffer_callback=is_in_band)
-    if not buffers:
+    found: list[pickle.PickleBuffer] = []
+    data = dumps(value, 5, buffer_callback=found.append)
+    if not found:
         return data if len(data) <= SMALL_MAX else [data]
+    buffers = [buffer.raw() for buffer in found]
     sizes = [len(data), *map(len, buffers)]
     parts: list[Any] = [struct.pack(f"<c7x{len(sizes) + 1}Q", BUFFERS, len(sizes), *sizes)]
     at = len(parts[0])
     for part, size in zip((data, *buffers), sizes):
         parts += bytes(-at % ALIGNMENT), part
         at += -at % ALIGNMENT + size
-    return parts
+    return parts if at > SMALL_MAX else b"".join(parts)
 
 
 def joined(parts: Parts) -> bytes:

@@ -37,7 +37,8 @@ class Worker:
         self.nested: Any = None  # What the present call uses to submit further ones.
         self.running = -1  # The number of the present call.
         self.watcher = threading.Thread(target=self._watch, name="cluster", daemon=True)
-        self._process = os.getpid()
+        self._is_fork = False
+        os.register_at_fork(after_in_child=lambda: setattr(self, "_is_fork", True))
         self._tick = 0.02 if link.is_local else 0.2
         self._batches: queue.SimpleQueue[int] = queue.SimpleQueue()  # 0, or an exit code.
         self._is_busy = threading.Event()
@@ -46,8 +47,10 @@ class Worker:
         self._stopped: dict[int, float] = {}
         self._is_interrupted = False
         self._batch_began = 0.0
-        self._finished: list[tuple[int, int, int, bytes]] = []
-        self._functions: dict[bytes, Callable[..., Any]] = {}
+        self._finished: list[int] = []  # For each call: when it began, how long it took, and its result's size.
+        self._results: list[bytes] = []
+        self._functions: dict[Input, Callable[..., Any]] = {}
+        self._methods: dict[Input, Any] = {}
         self._actor: Any = None
 
     def serve(self) -> int:
@@ -58,8 +61,13 @@ class Worker:
             return 1
         self.watcher.start()
         self.link.send(READY)
-        while not (code := self.link.take(self._batches)):
-            self._run_batch()
+        try:
+            while not (code := self.link.take(self._batches)):
+                self._run_batch()
+        except KeyboardInterrupt:
+            if self._is_fork or not self._is_interrupted:
+                raise
+            return 1
         return code
 
     def ask(self, *question: Any) -> Any:
@@ -75,6 +83,8 @@ class Worker:
         return dump(value, importlib.import_module("cloudpickle").dumps)
 
     def load(self, data: Data) -> Any:
+        if "__file__" in sys.modules["__main__"].__dict__:  # The main script has been imported.
+            return load(data)
         before, context.is_loading = context.is_loading, True
         try:
             return load(data)
@@ -88,10 +98,9 @@ class Worker:
             if self.running >= 0:
                 returned = len(self._waiting)
                 self._waiting.clear()
-            finished, self._finished = self._finished, []
-            if finished or returned:
-                self.link.send(RESULTS, [returned, *(number for one in finished for number in one[:3])],
-                               b"".join([one[3] for one in finished]))
+            if self._finished or returned:
+                self.link.send(RESULTS, [returned, *self._finished], b"".join(self._results))
+                self._finished, self._results = [], []
 
     def _start(self) -> None:
         Worker.current = self
@@ -125,19 +134,20 @@ class Worker:
         os._exit(code)
 
     def _on_batch(self, numbers: Numbers, data: bytes) -> None:
-        sizes = iter(numbers)
-        at = 0
-        for count in sizes:
-            inputs: list[Input] = []
-            for _ in range(count):
-                size = next(sizes)
-                if size < 0:
-                    inputs.append(self.link.values[-size])
-                else:
-                    inputs.append(data[at:at + size])
-                    at += size
-            self._waiting.append((self._numbers, inputs))
-            self._numbers += 1
+        inputs: list[Input] = []
+        at = missing = 0
+        for number in numbers:
+            if not missing:
+                inputs, missing = [], number
+                self._waiting.append((self._numbers, inputs))
+                self._numbers += 1
+                continue
+            missing -= 1
+            if number < 0:
+                inputs.append(self.link.values[-number])
+            else:
+                inputs.append(data[at:at + number])
+                at += number
         self._stopped.clear()
         self._batch_began = time.monotonic()
         self._batches.put(0)
@@ -145,24 +155,26 @@ class Worker:
             self._is_busy.set()
 
     def _run_batch(self) -> None:
-        lock, clock, start = self.link.writing, time.monotonic, self._batch_began
+        lock, waiting, clock = self.link.writing, self._waiting, time.monotonic_ns
+        start = began = clock() // 1000
+        self.running, inputs = waiting.popleft()
         while True:
-            with lock:
-                if not self._waiting:
-                    return self.report()
-                self.running, inputs = self._waiting.popleft()
-            began = clock()
             result = b"" if self.running in self._stopped else self._call(inputs)
-            del inputs
             if self._is_interrupted:  # It may have left any module in any state.
                 sys.exit(1)
             if self.nested is not None:
                 self.nested.close()
                 self.nested = None
             with lock:
-                self.running = -1
-                self._finished.append((int((began - start) * 1e6), int((clock() - began) * 1e6), *self.link.refer(result)))
-            del result
+                size, data = (len(result), result) if type(result) is bytes else self.link.refer(result)
+                ended = clock() // 1000
+                self._finished += began - start, ended - began, size
+                self._results.append(data)
+                if not waiting:
+                    self.running = -1
+                    return self.report()
+                self.running, inputs = waiting.popleft()
+            began, result = ended, b""
 
     def _watch(self) -> None:
         while True:
@@ -184,6 +196,8 @@ class Worker:
     def _call(self, inputs: list[Input]) -> Parts:
         """The inputs are the function, its arguments, the values of the futures among them, and an actor's state."""
         try:
+            if len(inputs) == 2 and type(inputs[1]) is bytes and (known := self._functions.get(inputs[0])) is not None:
+                return self._result_of(known, inputs[1])
             data = [one if isinstance(one, bytes) else one.read() for one in inputs]
             is_method = data[0][:1] == METHOD
             state = data.pop() if is_method else b""
@@ -193,13 +207,16 @@ class Worker:
                         return bytes(one)
                 context.argument = lambda index: load(data[2 + index])
             if is_method:
-                return self._call_method(*self.load(data[0][1:]), data[1], state)
+                kind, method, is_saved = self._methods.get(inputs[0]) or self._methods.setdefault(inputs[0], self.load(data[0][1:]))
+                return self._call_method(kind, method, is_saved, data[1], state)
             return self._result_of(self._function(data[0], len(data) > 2), data[1])
         except BaseException as problem:
-            if os.getpid() != self._process:  # The function has forked, and its child must not answer.
+            if self._is_fork:  # The function has forked, and its child must not answer.
                 raise
+            if self.running in self._stopped:
+                return b""
             origin = self.setup["origin"] or os.environ.get("CLUSTER_TASK")
-            return dump_failure(problem, self.dump, f"In process {self._process} of {origin}:\n")
+            return dump_failure(problem, self.dump, f"In process {os.getpid()} of {origin}:\n")
         finally:
             if len(inputs) > 2:
                 context.__dict__.pop("argument", None)
@@ -209,7 +226,7 @@ class Worker:
         result = function(*given, **named)
         if isinstance(result, types.CoroutineType):
             result = importlib.import_module("asyncio").run(result)
-        if os.getpid() != self._process:
+        if self._is_fork:
             raise SystemExit
         if self.nested is not None:
             result = self.nested.value_of(result)

@@ -2,51 +2,32 @@
 from __future__ import annotations
 
 import contextlib
-import fcntl
 import functools
-import inspect
 import itertools
 import json
 import os
 import pickle
-import signal
+import select
 import socket
 import subprocess
 import sys
 import threading
+import time
 from typing import Any, Callable, Iterable, Mapping
 
-from pylibcluster._functions import frames, program, values, worker
+from pylibcluster._functions import values
 from pylibcluster._functions.engine import FUNCTION, TYPES, Engine, EventThread
 from pylibcluster._functions.sending import Modules, Pickler, by_value, main_script
 from pylibcluster._library import Arguments, c_message, check, ffi, lib
 from pylibcluster._runtime import Event
 
 END_MAX = 1.0  # A process gets so many seconds to exit in order.
-
-# Defines `serve`, which reads the worker's modules from its connection.
-BOOT = """
-import json, os, sys, types
-def serve(source, sink):
-    def read(size):
-        data = b""
-        while len(data) < size:
-            data += os.read(source, size - len(data)) or sys.exit(75)
-        return data
-    for name, text in json.loads(read(int(read(8)))):
-        module = sys.modules[name] = types.ModuleType(name)
-        module.__package__ = name.rpartition(".")[0]
-        exec(compile(text, name, "exec"), module.__dict__)
-    sys.exit(module.serve(source, sink))
-"""
+TEMPLATE = """import json, sys
+sys.path[:] = json.loads(sys.argv[1])
+from pylibcluster._functions.template import fork_workers
+sys.exit(fork_workers(int(sys.argv[2])))"""
 # Otherwise each worker would hash texts differently, and start a thread of BLAS for each processor.
 DEFAULT_VARIABLES = {"PYTHONHASHSEED": "1", "OMP_NUM_THREADS": "1"}
-
-
-@functools.cache
-def boot_text() -> bytes:
-    text = json.dumps([(one.__name__, inspect.getsource(one)) for one in (values, frames, program, worker)]).encode()
-    return b"%8d" % len(text) + text
 
 
 def refuse_in_worker() -> None:
@@ -90,11 +71,12 @@ class Workers:
         """Ends the process without blocking, and answers how it has ended, or "" if its call is not to blame."""
         raise NotImplementedError
 
-    def _add(self, process: int, connection: socket.socket, cache_size: int = 0) -> None:
+    def _add(self, process: int, connection: socket.socket | None, cache_size: int = 0) -> None:
         with self._engine.handle() as handle:
             if handle:
-                lib.cluster_functions_add_process(handle, process, connection.detach(), cache_size)
-        connection.close()
+                lib.cluster_functions_add_process(handle, process, connection.detach() if connection else -1, cache_size)
+        if connection:
+            connection.close()
 
     def _on_events(self, events: list[tuple[int, ...]]) -> None:
         for event in map(Event, events):
@@ -128,58 +110,64 @@ def how_ended(code: int) -> str:
 
 
 class LocalWorkers(Workers):
-    """Children of this process. Each has a process group, which the kernel kills when this process ends."""
+    """Processes of this machine. They end with this one."""
 
-    def __init__(self, engine: Engine, setup: Mapping[str, Any], modules: Modules) -> None:
-        self._children: dict[int, tuple[subprocess.Popen[bytes], int]] = {}
+    def __init__(self, engine: Engine, setup: Mapping[str, Any], modules: Modules, starts_at_once: bool) -> None:
+        self._lifelines: dict[int, socket.socket] = {}
         self._enders: list[threading.Thread] = []
         self._environment, self._directory = DEFAULT_VARIABLES | os.environ, os.getcwd()
+        self._template: tuple[subprocess.Popen[bytes], socket.socket] | None = None
         super().__init__(engine, setup, modules)
+        if starts_at_once:
+            self._start_template()
 
     def close(self) -> None:
         super().close()
         for ender in self._enders:
             ender.join()
-        while self._children:
-            self._reap(*self._children.popitem()[1])
+        end = time.monotonic() + END_MAX
+        for process, lifeline in self._lifelines.items():
+            self._reap(lifeline, end - time.monotonic() if process in self.ready else 0)
+        self._end_template()
+
+    def _start_template(self) -> socket.socket:
+        self._end_template()
+        own, theirs = socket.socketpair(type=socket.SOCK_SEQPACKET)
+        with theirs:
+            flags = getattr(subprocess, "_args_from_interpreter_flags")()
+            command = [sys.executable, *flags, "-P", "-c", TEMPLATE, json.dumps(self._setup["path"], default=str), str(theirs.fileno())]
+            self._template = subprocess.Popen(command, stdin=subprocess.DEVNULL, pass_fds=[theirs.fileno()], env=self._environment,
+                                              cwd=self._directory, start_new_session=True), own
+        return own
+
+    def _end_template(self) -> None:
+        if self._template is not None:
+            (template, requests), self._template = self._template, None
+            requests.close()
+            template.kill()
+            template.wait()
 
     def _start(self) -> None:
         process = next(self._numbers)
+        own = None
         try:
-            own = self._spawn(process)
+            requests = self._template[1] if self._template and self._template[0].poll() is None else self._start_template()
+            with contextlib.ExitStack() as theirs:
+                own, connection = socket.socketpair()
+                theirs.enter_context(connection)
+                self._lifelines[process], lifeline = socket.socketpair()
+                theirs.enter_context(lifeline)
+                socket.send_fds(requests, [b"x"], [connection.fileno(), lifeline.fileno()])
         except OSError as problem:
             self.failures[process] = str(problem)
-            with self._engine.handle() as handle:
-                lib.cluster_functions_add_process(handle, process, -1, 0)
-        else:
-            self._add(process, own)
-
-    def _spawn(self, process: int) -> socket.socket:
-        with contextlib.ExitStack() as theirs, contextlib.ExitStack() as ours:
-            own, other = socket.socketpair()
-            ours.enter_context(own)
-            theirs.enter_context(other)
-            watched, lifeline = os.pipe()
-            ours.callback(os.close, lifeline)
-            theirs.callback(os.close, watched)
-            code = f"{BOOT}os.set_inheritable({other.fileno()}, False)\nserve({other.fileno()}, {other.fileno()})"
-            own.sendall(boot_text())
-            child = subprocess.Popen([sys.executable, *getattr(subprocess, "_args_from_interpreter_flags")(), "-P", "-c", code],
-                                     stdin=subprocess.DEVNULL, pass_fds=(other.fileno(), watched), env=self._environment,
-                                     cwd=self._directory, start_new_session=True)
-            fcntl.fcntl(watched, fcntl.F_SETOWN, -child.pid)
-            fcntl.fcntl(watched, fcntl.F_SETSIG, signal.SIGKILL)
-            fcntl.fcntl(watched, fcntl.F_SETFL, os.O_ASYNC)
-            self._children[process] = child, lifeline
-            ours.pop_all()
-            return own
+        self._add(process, own)
 
     def _end(self, process: int, answer: Callable[[str], None]) -> None:
         def end() -> None:
-            how = how_ended(self._reap(*child)) if child else ""
+            how = "" if lifeline is None else self._reap(lifeline, END_MAX)
             answer(self.failures.pop(process, how))
 
-        child = self._children.pop(process, None)
+        lifeline = self._lifelines.pop(process, None)
         self._enders = [one for one in self._enders if one.is_alive()] + [threading.Thread(target=end, daemon=True)]
         try:
             self._enders[-1].start()
@@ -188,10 +176,13 @@ class LocalWorkers(Workers):
             end()
 
     @staticmethod
-    def _reap(child: subprocess.Popen[bytes], lifeline: int) -> int:
-        with contextlib.suppress(subprocess.TimeoutExpired):
-            child.wait(END_MAX)
-        with contextlib.suppress(ProcessLookupError):
-            os.killpg(child.pid, signal.SIGKILL)
-        os.close(lifeline)
-        return child.wait()
+    def _reap(lifeline: socket.socket, patience: float) -> str:
+        with lifeline, contextlib.suppress(OSError, ValueError):
+            if patience > 0:
+                poll = select.poll()
+                poll.register(lifeline, select.POLLIN)
+                poll.poll(patience * 1000)
+            lifeline.shutdown(socket.SHUT_WR)
+            lifeline.settimeout(END_MAX if patience > 0 else 0)
+            return how_ended(int(lifeline.recv(16)))
+        return "was killed, or could not be started"
