@@ -16,7 +16,7 @@ cinttypes climits clocale cmath codecvt compare complex concepts condition_varia
 csignal cstdarg cstddef cstdint cstdio cstdlib cstring ctime cuchar cwchar cwctype deque exception
 execution filesystem forward_list fstream functional future initializer_list iomanip ios iosfwd
 iostream istream iterator latch limits list locale map memory memory_resource mutex new numbers
-numeric optional ostream queue random ranges ratio regex scoped_allocator semaphore set shared_mutex
+numeric optional ostream print queue random ranges ratio regex scoped_allocator semaphore set shared_mutex
 source_location span sstream stack stdexcept stop_token streambuf string string_view strstream
 syncstream system_error thread tuple type_traits typeindex typeinfo unordered_map unordered_set
 utility valarray variant vector version
