@@ -52,6 +52,19 @@ class Parsing(unittest.TestCase):
                 setup.run.side_effect = [[{"projects": 7, "ms": ms}] for ms in (90, 1, 20, 2, 10, 9)] * setups
                 self.assertEqual([20, 2] * setups, [record["ms"] for record in part(setup)])
 
+    def test_systems_take_turns_and_a_slow_workload_runs_once(self) -> None:
+        def run(*command: object) -> list[dict[str, object]]:
+            turns.append(next((name for name in measuring.FUNCTION_SYSTEMS if name in command), "c++"))
+            return [{"bench": name, "wall_s": 60 if (name, turns[-1]) == ("nested", "ray") else 1}
+                    for name in ("empty", "nested") if name in command]
+
+        turns: list[str] = []
+        with mock.patch.object(measuring, "programs"):
+            records = measuring.functions(mock.Mock(quick=False, system=None, workloads=("empty", "nested"), run=run))
+        self.assertEqual(["libcluster", "ray", "dask", "c++"] * 3, turns)
+        self.assertEqual([1, 3, 3], [find(records, name, system=system)["repeats"]
+                                     for name, system in (("nested", "ray"), ("empty", "ray"), ("nested", "dask"))])
+
     def test_an_array_that_two_leaders_ran_is_not_published(self):
         self.assertRaisesRegex(Failure, "leader changed", page.arrays, array_records(1, same_leader=False))
 
@@ -124,6 +137,17 @@ class Rendering(unittest.TestCase):
         runs = [{"bench": "mixed", "mode": mode, "p99_ms": p99, **same}
                 for mode, p99 in (("no classes", 8), ("alone", 2), ("best-effort", 2.2))]
         self.assertIn("| p99 relative to running alone | 1 | 1.1 | 4 |", page.mixed(runs).text)
+
+    def test_functions_are_judged_by_their_ratio_to_ray(self) -> None:
+        records = [{"bench": "build", "text": "a toy"}]
+        for system, seconds, repeats in (("libcluster", 1, 3), ("ray", 4, 1)):
+            same = {"system": system, "wall_s": seconds, "cpu_s": 2, "size": 100}
+            records += [same | {"bench": "start", "version": "", "repeats": 3}, same | {"bench": "empty", "repeats": 3},
+                        same | {"bench": "result", "caller_mb": 160, "repeats": repeats}]
+        text = page.functions(records).text
+        for part in ("| 10,000 / 20,000 | 40,000 / 20,000 | 0.25 | 0.05: missed |", "| 4 / 2 (once) | 0.25 | 0.5: met |",
+                     "| 1.6 | 1.6 | 1.5: missed |", "ran from a toy"):
+            self.assertIn(part, text)
 
     def test_a_region_without_its_end_is_an_error(self):
         self.assertRaisesRegex(Failure, "/bench:log", page.replace_region, "<!-- bench:log -->\nprose", "log", "")

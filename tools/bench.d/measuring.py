@@ -10,6 +10,7 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager
 from pathlib import Path
 
+import function_tables
 import isolation
 import mixed_load
 import programs
@@ -17,6 +18,9 @@ from records import Failure, Record, median_figures, median_run, parse
 
 SECONDS_MAX = 3600
 HEADLINE_RUNS = 3
+FUNCTION_SYSTEMS = (*function_tables.PEERS, "c++")
+FUNCTION_WORKLOADS = tuple(name for name in function_tables.WORKLOADS if name != "start")
+REPEATED_SECONDS_MAX = 6  # A workload of functions that takes longer is measured once.
 
 
 @dataclasses.dataclass
@@ -24,6 +28,8 @@ class Setup:
     build: Path
     directory: Path
     quick: bool
+    system: str | None = None  # The part `functions` measures only this one, and only once.
+    workloads: tuple[str, ...] = FUNCTION_WORKLOADS
 
     def run(self, *command: object, tools: Path | None = None,
             isolate: Callable[[], AbstractContextManager[list[str]]] = isolation.unprivileged) -> list[Record]:
@@ -105,6 +111,27 @@ def calls(setup: Setup) -> list[Record]:
             for record in setup.run(*command):
                 runs.setdefault((record["bench"], record.get("style"), record.get("callers")), []).append(record)
     return [*map(median_figures, runs.values()), {"bench": "grpc", "version": version}]
+
+
+def functions(setup: Setup) -> list[Record]:
+    runs: dict[tuple[str, str], list[Record]] = {}
+    slow: set[tuple[str, str]] = set()
+    with tempfile.TemporaryDirectory() as folder:
+        pythons = {system: programs.python_with(system, setup.build, folder)
+                   for system in function_tables.PEERS if setup.system in (None, system)}
+        rounds = 1 if setup.quick else HEADLINE_RUNS
+        for system in [setup.system] if setup.system else FUNCTION_SYSTEMS * rounds:
+            if system == "c++":
+                records = setup.run(programs.path_of(setup.build, "functions_bench"), "DIR")
+            else:
+                records = setup.run(*pythons[system], programs.ROOT / "bench/functions/compare.py", system,
+                                    "quick" if setup.quick else "full",
+                                    *(name for name in setup.workloads if (system, name) not in slow))
+            for record in records:
+                runs.setdefault((system, record["bench"]), []).append(record | {"system": system})
+                if record.get("wall_s", 0) > REPEATED_SECONDS_MAX:
+                    slow.add((system, record["bench"]))
+    return [*map(median_figures, runs.values()), {"bench": "build", "text": programs.describe_build(setup.build)}]
 
 
 def allocator(setup: Setup) -> list[Record]:
@@ -199,12 +226,13 @@ class Part:
     target: str
     run: Callable[[Setup], list[Record]]
     libraries: tuple[str, ...] = ()
-    needs_release: bool = True  # False if the speed of our code hardly affects the figures.
+    needs_release: bool = True  # False if the speed of our code hardly matters, or the page names the build.
 
 
 PARTS = {"log": Part("log_bench", log), "propose": Part("log_bench", propose, ("cluster_c",)),
          "state": Part("restart_bench", state), "copy": Part("copy_bench", copy), "keys": Part("registry_bench", keys),
          "calls": Part("calls_bench", calls),
+         "functions": Part("functions_bench", functions, ("cluster_c",), needs_release=False),
          "allocator": Part("allocator_bench", allocator), "launches": Part("cluster_program", launches),
          "arrays": Part("service_bench", arrays), "failover": Part("service_bench", failover),
          "growth": Part("shape_bench", growth), "shape": Part("shape_bench", shape),

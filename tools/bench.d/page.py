@@ -5,6 +5,7 @@ import statistics
 from collections.abc import Callable
 from pathlib import Path
 
+import function_tables
 from figures import Pair, chart, comparison, number, table
 from records import Failure, Record, find
 
@@ -142,6 +143,11 @@ def calls(records: list[Record]) -> Section:
     return Section(f"gRPC {find(records, 'grpc')['version']}", small, others, details=(
         f"{comparison('plain TLS', body)}\n\nThree new copies answer their first call "
         f"{number(find(records, 'start')['seconds'])} s after their start."))
+
+
+def functions(records: list[Record]) -> Section:
+    build = find(records, "build")["text"]
+    return Section("", [], [], details=f"{function_tables.tables(records)}\n\nlibcluster ran from {build}.")
 
 
 def allocator(records: list[Record]) -> Section:
@@ -309,8 +315,8 @@ def hardware(records: list[Record]) -> Section:
 
 
 SECTIONS = {section.__name__: section
-            for section in (log, propose, state, copy, keys, calls, allocator, launches, arrays, failover, growth,
-                            shape, kubernetes, backups, migration, hardware, mixed, containers, dns)}
+            for section in (log, propose, state, copy, keys, calls, functions, allocator, launches, arrays, failover,
+                            growth, shape, kubernetes, backups, migration, hardware, mixed, containers, dns)}
 
 
 def replace_region(text: str, name: str, content: str) -> str:

@@ -1,16 +1,20 @@
 """Builds the programs to measure, and fetches their peers without installing them on the system."""
 import os
+import re
 import subprocess
 import tempfile
 import zlib
 from pathlib import Path
 
+from dask_cluster import stage_package
 from installation import Cache
 from records import Failure
 
 ROOT = Path(__file__).resolve().parents[2]
 KUBERNETES_VERSION = "1.34.3"
 NOMAD_VERSION = "1.11.3"
+RAY_VERSION = "2.61"
+DASK_VERSION = "2026.11"
 
 
 def path_of(build: Path, target: str) -> Path:
@@ -27,6 +31,16 @@ def provide(given: Path | None, targets: list[str], any_build: bool) -> Path:
     if not any_build and "CMAKE_BUILD_TYPE:STRING=Release\n" not in (given / "CMakeCache.txt").read_text(encoding="utf-8"):
         raise Failure(f"{given} is not a release build, so it can only be used with --quick")
     return given.resolve()
+
+
+def describe_build(build: Path) -> str:
+    cache = dict(re.findall(r"^(\w+):STRING=(.*)$", (build / "CMakeCache.txt").read_text(encoding="utf-8"), re.MULTILINE))
+    kind = cache["CMAKE_BUILD_TYPE"].upper()
+    if kind == "RELEASE":
+        return "a release build"
+    flags = f"{cache['CMAKE_CXX_FLAGS']} {cache.get(f'CMAKE_CXX_FLAGS_{kind}', '')}".strip() or "-O0"
+    cold = f", and `{cache['CLUSTER_COLD_FLAGS']}` for its less used parts and the benchmark" if cache.get("CLUSTER_COLD_FLAGS") else ""
+    return f"the build `{build.name}`, which is no release build: it has `{flags}`{cold}"
 
 
 def build_tree(targets: list[str]) -> Path:
@@ -91,6 +105,21 @@ def etcd() -> Path:
                 raise Failure(f"cannot fetch etcd ({error}); run apt-get update, or copy it to {program}") from error
             (folder / "usr/bin/etcd").replace(program)
     return program
+
+
+def python_with(system: str, build: Path, folder: str) -> list[object]:
+    """Returns the command of a Python that imports "libcluster", "ray" or "dask". It stages ours in the folder."""
+    cache, common = Cache(offline=False), ("numpy", "psutil")
+    if system == "ray":  # It has no build for Python 3.15.
+        python = cache.python(f"ray-{RAY_VERSION}", f"ray=={RAY_VERSION}.*", *common, interpreter="python3.14") / "bin/python"
+    else:
+        python = cache.own_python("bench-functions", f"distributed=={DASK_VERSION}.*", *common)
+    variables = stage_package(build, python, folder) if system == "libcluster" else {}
+    if variables:  # pip has done the same for the others.
+        subprocess.run([python, "-m", "compileall", "-q", f"{variables['PYTHONPATH']}/pylibcluster"], check=True)
+    path = ":".join(filter(None, [variables.get("PYTHONPATH"), str(ROOT / "bench/functions")]))
+    variables |= {"PYTHONPATH": path, "PYTHONDONTWRITEBYTECODE": "1"}
+    return ["env", *(f"{name}={value}" for name, value in variables.items()), python.absolute()]
 
 
 def kubernetes() -> Path:
