@@ -1,4 +1,5 @@
 """Functions that test_cluster.py runs on a cluster."""
+import contextlib
 import os
 import pathlib
 import pickle
@@ -74,3 +75,16 @@ def touch_and_compute(path):
     """No other thread runs meanwhile."""
     pathlib.Path(path).touch()
     return sum(range(10**15))
+
+
+def cut_connection(file, times):
+    """Kills the process through which its worker is connected, as a restart of the agent does."""
+    with open(file, "a") as cuts:
+        if cuts.tell() == times:
+            return file.read_text()
+        cuts.write("x")
+    for process in pathlib.Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):
+            if (process / "cwd").samefile(".") and b"send_fds" in (process / "cmdline").read_bytes():
+                os.kill(int(process.name), 9)
+    return wait_for("never")

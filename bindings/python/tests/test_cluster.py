@@ -13,8 +13,8 @@ import time
 import pytest
 
 import pylibcluster as cluster
-from cluster_functions import (Block, Odd, bytes_read, die_once, double, fail, increment, refill, scale, touch_and_compute,
-                               touch_and_wait, wait_for)
+from cluster_functions import (Block, Odd, bytes_read, cut_connection, die_once, double, fail, increment, refill, scale,
+                               touch_and_compute, touch_and_wait, wait_for)
 from conftest import PATIENCE, free_port, supervisor
 
 EXAMPLES = pathlib.Path(__file__).parent.parent / "examples"
@@ -147,6 +147,11 @@ def test_a_running_call_is_stopped_and_its_worker_replaced(up, tmp_path):
             wait_for(tmp_path / function.__name__)
             assert (running.cancel(), running.stop()) == (False, True)
             assert made.submit(abs, -1).result(PATIENCE) == 1
+
+
+def test_a_lost_connection_uses_no_attempt(up, tmp_path):
+    with cluster.Cluster(workers=1, resources="mem:64", attempts=2) as made:
+        assert made.submit(cut_connection, tmp_path / "cuts", 3).result(PATIENCE) == "xxx"
 
 
 KILLED_SCRIPT = """

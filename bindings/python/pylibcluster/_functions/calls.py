@@ -15,7 +15,7 @@ from typing import Any, Callable, Generic, Iterable, Iterator, TypedDict, TypeVa
 from pylibcluster._errors import InvalidArgument
 from pylibcluster._functions.future import Future, Port, Request
 from pylibcluster._functions.sending import Pickler
-from pylibcluster._functions.values import METHOD, Parts, context, joined
+from pylibcluster._functions.values import METHOD, Dumps, Parts, context, joined
 from pylibcluster._options import check_options
 
 _Result = TypeVar("_Result")
@@ -47,7 +47,7 @@ def _label(function: Any) -> str:
     return str(getattr(function, "__qualname__", None) or type(function).__qualname__)
 
 
-def _stable_dumps(value: Any, protocol: int, **more: Any) -> bytes:
+def _stable_dumps(value: Any, protocol: int, **_: Any) -> bytes:
     """The bytes do not depend on which equal parts are one object, unless the value contains itself."""
     file = io.BytesIO()
     pickler = pickle.Pickler(file, protocol)
@@ -76,7 +76,7 @@ class Caller(Executor):
         so `chunksize` has no effect."""
         if chunksize is not None and chunksize < 1:
             raise ValueError("chunksize must be at least 1")
-        mapping = _Mapping(self, fn)
+        mapping: Any = _Mapping(self, fn)
         return _keeping(mapping.map(fn, *iterables, timeout=timeout, buffersize=buffersize), mapping)
 
     def put(self, value: _Result) -> Future[_Result]:
@@ -106,12 +106,13 @@ class Caller(Executor):
         given: dict[Future[Any], int] = {}
         outer, context.futures = context.futures, given
         try:
+            dumps: Dumps = pickle.dumps
             if request.key:
-                future._has_key = True
+                future._has_key, dumps = True, _stable_dumps
                 kwargs = dict(sorted(kwargs.items()))
             inputs: list[Parts | Future[Any]] = [
                 function.data if type(function) is _Prepared else pickler.function(function),
-                pickler.value((args, kwargs), _stable_dumps if request.key else pickle.dumps)]
+                pickler.value((args, kwargs), dumps)]
         except Exception as problem:  # Pickling a value may raise anything.
             future._fail(problem)
             return future

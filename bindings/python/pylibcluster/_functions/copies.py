@@ -4,6 +4,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import functools
+import os
 import re
 import socket
 from types import TracebackType
@@ -87,13 +88,18 @@ class Functions(PoolExecutor, Part):
         from pylibcluster._node import Node
         check_options("Functions()", options, FunctionOptions, "peers", "listen", "secret")
         refuse_in_worker()
+
+        def close(work: Work) -> None:
+            with run, contextlib.suppress(ClusterError):
+                run(work.__aexit__, None, None, None)
+
         with contextlib.ExitStack() as opened:
             run = opened.enter_context(Blocking())
             node = run(Node.open, run(Runtime), directory, peers=peers, listen=listen, secret=secret)
-            run(self._open_on, node, options, lambda work: (run(work.__aexit__, None, None, None), run.close()))
+            run(self._open_on, node, options, close)
             opened.pop_all()
 
-    async def _open_on(self, node: Node, options: FunctionOptions, close: Callable[[Work], object] | None) -> None:
+    async def _open_on(self, node: Node, options: FunctionOptions, close: Callable[[Work], None] | None) -> None:
         refuse_in_worker()
         if not 0 <= options.get("slots", 0) <= 65536 or not 0 < options.get("memory_max", 1) < 2**63:
             raise InvalidArgument("slots must be 0 to 65,536, and memory_max a positive number of bytes")
@@ -109,14 +115,8 @@ class Functions(PoolExecutor, Part):
         except BaseException:
             await work.close()
             raise
-
-        def close_all() -> None:
-            assert close is not None
-            with contextlib.suppress(ClusterError):
-                close(work)
-
         self.work, self._runtime = work, work._runtime
-        self._pool = Pool(engine, pickler, functools.partial(_known_slots, engine), close and close_all,
+        self._pool = Pool(engine, pickler, functools.partial(_known_slots, engine), close and functools.partial(close, work),
                           options.get("progress", False))
         work.on_closed = self._pool.begin_to_close
 
@@ -144,6 +144,13 @@ class Functions(PoolExecutor, Part):
         """Deletes the results of the keys that begin with this prefix, and yields their number."""
         kept = Arguments()
         return self._started().engine.ask(lambda event: event.a, lib.cluster_functions_forget, kept.slice(prefix))
+
+    def terminate_workers(self) -> None:
+        """Ends this copy's workers at once, and all its futures. Others run their calls again."""
+        super().terminate_workers()
+        if self._runtime._process == os.getpid():
+            with contextlib.suppress(RuntimeError):  # The loop has ended.
+                self._runtime._loop.call_soon_threadsafe(self.work._begin_to_close)
 
     async def close(self) -> None:
         """Leaves without waiting for this copy's own calls. Those with a key go on."""

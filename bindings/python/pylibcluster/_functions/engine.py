@@ -23,6 +23,7 @@ FUNCTION = b"python"  # All calls are of this function. Their first argument is 
 TYPES = b"pickle 1"
 END_TAG = 2**63
 WAIT_SLICE = 0.1  # A wait in the library does not see Ctrl-C.
+WITHDRAW_MAX = 2.0  # For asking copies to give calls back.
 REQUESTS_MAX = 1024
 
 
@@ -62,7 +63,7 @@ class EventThread:
                 return
 
 
-def _rows_of(value: Parts | Future[Any]) -> list[tuple[Any, ...]]:
+def _rows_of(value: Any) -> list[tuple[Any, ...]]:
     if not isinstance(value, Future):
         return [((ffi.from_buffer(part), len(part)), 0, index > 0) for index, part in enumerate(value)]
     return [((ffi.NULL, 0), value._number)] if value._data is None else _rows_of([value._data])
@@ -126,8 +127,13 @@ class Engine:
                         rows.append(((ffi.from_buffer(one), len(one)),))
                     else:
                         rows += _rows_of(one)
-                self.pending[tag] = future
-                code = lib.cluster_functions_submit(self._handle, how[0], rows, len(rows), [tag])
+                try:
+                    self.pending[tag] = future
+                    code = lib.cluster_functions_submit(self._handle, how[0], rows, len(rows), [tag])
+                except BaseException:  # Ctrl-C.
+                    self.pending.pop(tag, None)
+                    lib.cluster_functions_cancel(self._handle, tag)
+                    raise
                 if code == 0:
                     self.submitted += 1
                     return
@@ -196,8 +202,10 @@ class Engine:
             return copied_text(lib.cluster_functions_metrics, handle) if handle else ""
 
     def cancel_unstarted(self) -> None:
+        end = time.monotonic() + WITHDRAW_MAX
         for future in reversed(self.pending.copy().values()):
-            future.cancel()
+            if time.monotonic() < end or not future.running():
+                future.cancel()
 
     def wait(self) -> None:
         """Waits for all calls, and fetches the large results that the program can still ask for."""

@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import asyncio
 import concurrent.futures
+import os
 import threading
 import time
 from concurrent.futures import BrokenExecutor, CancelledError
@@ -18,6 +19,7 @@ from pylibcluster._library import lib, text
 _Result = TypeVar("_Result")
 _LOCKED = frozenset(["_condition", "_waiters", "_done_callbacks"])
 _unlocked = threading.RLock()  # Guards all futures that have no lock of their own yet.
+os.register_at_fork(after_in_child=getattr(_unlocked, "_at_fork_reinit"))
 
 
 class WorkerFailed(ClusterError, BrokenExecutor):
@@ -73,6 +75,9 @@ class Large:
             self._data = self._port.fetch(self._number, timeout)
         return self._data
 
+    def forget_bytes(self) -> None:
+        self._data = b""
+
     def __del__(self) -> None:
         self._port.release(self._number)
 
@@ -90,7 +95,7 @@ class Future(concurrent.futures.Future[_Result]):
     """
 
     # Most futures end before anybody waits for them, so they get the base class' members only on demand.
-    _state = PENDING
+    _state: str = PENDING
     _result: Any = None
     _exception: BaseException | None = None
     _data: bytes | None = None  # A small result or exception.
@@ -114,6 +119,9 @@ class Future(concurrent.futures.Future[_Result]):
             self._port.expect(self._number)
         return self.__dict__[name]
 
+    def __repr__(self) -> str:
+        return f"<Future {self._number} {'cancelled' if self.cancelled() else self._state.lower()}>"
+
     def __reduce__(self) -> tuple[Any, ...]:
         if context.futures is None:
             raise TypeError("a future can be a part of a call's arguments, but not of a result, a state or a `put`")
@@ -133,17 +141,16 @@ class Future(concurrent.futures.Future[_Result]):
                 raise
         if self.cancelled():
             raise asyncio.CancelledError
-        if not self._is_loaded:
+        if not self._is_loaded and self._large is not None:
             yield from loop.run_in_executor(None, self._load, None).__await__()
         return self.result()
 
     def result(self, timeout: float | None = None) -> _Result:
-        if self._state is not FINISHED or not self._is_loaded or self._exception is not None:
-            if (problem := self.exception(timeout)) is not None:
-                try:
-                    raise problem
-                finally:
-                    del self, problem  # The traceback would keep them in a cycle.
+        if (problem := self.exception(timeout)) is not None:
+            try:
+                raise problem
+            finally:
+                del self, problem  # The traceback would keep them in a cycle.
         result: _Result = self._result
         return result
 
@@ -152,7 +159,7 @@ class Future(concurrent.futures.Future[_Result]):
         if self._state is not FINISHED:
             super().exception(timeout)
         if not self._is_loaded:
-            self._load(None if end is None or end <= time.monotonic() else end - time.monotonic())
+            self._load(end - time.monotonic() if end is not None and timeout else None)
         return self._exception
 
     def done(self) -> bool:
@@ -195,25 +202,28 @@ class Future(concurrent.futures.Future[_Result]):
         return state is not PENDING, state is CANCELLED, self._result, self._exception
 
     def _load(self, timeout: float | None) -> None:
-        assert self._large is not None
+        """It runs on the thread that asks, because it may import modules."""
+        result = None
+        problem: BaseException | None = None
         try:
-            data = self._large.fetch(timeout)
-        except ClusterError as problem:
-            self._exception, self._is_loaded = problem, True
-            return
-        with self._condition:
+            data = self._data if self._large is None else self._large.fetch(timeout)
+            assert data is not None
+        except ClusterError as raised:
+            problem = raised
+        else:
+            try:
+                if data[:1] == FAILURE:
+                    problem = self._exception_of(data)
+                else:
+                    result = self._port.load(data)
+            except (Exception, SystemExit) as raised:  # Loading a value may raise anything.
+                raised.add_note("This happened when the result of a call was loaded.")
+                problem = raised
+        with _unlocked:
             if not self._is_loaded:
-                self._result, self._exception = self._decode(data)
-                self._is_loaded = True
-
-    def _decode(self, data: Data) -> tuple[Any, BaseException | None]:
-        try:
-            return (None, self._exception_of(data)) if data[:1] == FAILURE else (self._port.load(data), None)
-        except BaseException as problem:  # Loading a value may raise anything.
-            if isinstance(problem, KeyboardInterrupt) and self._state is not PENDING:
-                raise
-            problem.add_note("This happened when the result of a call was loaded.")
-            return None, problem
+                self._result, self._exception, self._is_loaded = result, problem, True
+        if self._large is not None:
+            self._large.forget_bytes()
 
     def _exception_of(self, failure: Data) -> BaseException:
         data, trace = values.load(failure[1:])
@@ -232,8 +242,7 @@ class Future(concurrent.futures.Future[_Result]):
 
     def _end_with(self, data: bytes) -> None:
         self._data = data
-        result, problem = self._decode(data)
-        self._end(FINISHED, result, problem)
+        self._end(FINISHED, is_loaded=False)
 
     def _end_large(self) -> None:
         self._large = Large(self._port, self._number)
@@ -256,7 +265,8 @@ class Future(concurrent.futures.Future[_Result]):
                 return
             self._result, self._exception, self._is_loaded, self._state = result, problem, is_loaded, state
             for waiter in self._waiters:
-                tell = waiter.add_cancelled if state is CANCELLED else waiter.add_result if problem is None else waiter.add_exception
+                has_failed = problem is not None or (self._data or b"").startswith(FAILURE)
+                tell = waiter.add_cancelled if state is CANCELLED else waiter.add_exception if has_failed else waiter.add_result
                 tell(self)
             self._condition.notify_all()
         getattr(self, "_invoke_callbacks")()

@@ -3,7 +3,6 @@ from __future__ import annotations
 
 import itertools
 import os
-import threading
 from concurrent.futures import CancelledError
 from typing import Any, Sequence
 

@@ -5,6 +5,7 @@ or newer. Another thread reports results and returns unstarted calls when a call
 """
 from __future__ import annotations
 
+import functools
 import importlib
 import os
 import pickle
@@ -106,7 +107,7 @@ class Worker:
         Worker.current = self
         signal.signal(signal.SIGINT, signal.default_int_handler)
         self.setup = self.ask("setup", tuple(sys.version_info[:2]))
-        prepare(self.setup, lambda name: self.ask("module", name))
+        prepare(self.setup, functools.partial(self.ask, "module"))
         if self.setup["initializer"]:
             initializer, arguments = self.load(self.setup.pop("initializer"))
             initializer(*arguments)
