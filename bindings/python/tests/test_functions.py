@@ -300,6 +300,13 @@ def test_a_script_without_a_guard_is_told_so(tmp_path):
     assert (done.returncode, "if __name__ ==" in done.stderr) == (1, True)
 
 
+def test_a_script_that_just_ends_finishes_its_calls(tmp_path):
+    done = run_script(tmp_path, "import multiprocessing, os\nfrom pylibcluster import Functions\nif __name__ == '__main__':\n"
+                                "    functions = OPEN)\n    items = multiprocessing.Manager().list()\n"
+                                "    print(functions.submit(len, items).result())\n    functions.submit(os.mkdir, 'late')")
+    assert (done.stdout, done.stderr, (tmp_path / "late").exists()) == ("0\n", "", True)
+
+
 @pytest.mark.parametrize("ending", [signal.SIGKILL, signal.SIGINT])
 def test_workers_end_with_their_program(tmp_path, ending):
     done = run_script(tmp_path, "import os, copy_functions as f\nfrom pylibcluster import Functions\nwith OPEN) as functions:\n"

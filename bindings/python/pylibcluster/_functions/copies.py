@@ -4,6 +4,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import functools
+import multiprocessing
 import os
 import re
 import socket
@@ -105,6 +106,7 @@ class Functions(PoolExecutor, Part):
             raise InvalidArgument("slots must be 0 to 65,536, and memory_max a positive number of bytes")
         pickler = Pickler(main_script() is not None)
         setup = make_setup(pickler, options.get("initializer"), options.get("initargs", ()), is_local=True,
+                           authkey=bytes(multiprocessing.current_process().authkey),
                            origin=f"{options.get('member') or (await node.status()).endpoint} on {socket.gethostname()}")
         work = await _FunctionWork._open(node.registry, options, node._node)
         assert isinstance(work, _FunctionWork)
@@ -117,7 +119,7 @@ class Functions(PoolExecutor, Part):
             raise
         self.work, self._runtime = work, work._runtime
         self._pool = Pool(engine, pickler, functools.partial(_known_slots, engine), close and functools.partial(close, work),
-                          options.get("progress", False))
+                          options.get("progress", False), finishes_at_exit=True)
         work.on_closed = self._pool.begin_to_close
 
     def actors(self, kind: type[_Actor], *, name: str | None = None, saved: bool = True, count: int = 64) -> Actors[_Actor]:

@@ -41,7 +41,8 @@ class Pool:
     """Owns an engine. It does not refer to its executor, so it can end the workers when that is dropped."""
 
     def __init__(self, engine: Engine, pickler: Pickler, count_workers: Callable[[], int],
-                 close: Callable[[], None] | None, shows_progress: bool) -> None:
+                 close: Callable[[], None] | None, shows_progress: bool, finishes_at_exit: bool = False) -> None:
+        self._finishes_at_exit = finishes_at_exit
         self.engine, self.pickler = engine, pickler
         self._count_workers, self._close = count_workers, close
         self._lock = threading.Lock()
@@ -93,9 +94,14 @@ class Pool:
             atexit.unregister(self._at_exit)
 
     def _at_exit(self) -> None:
-        """Waits for functions only if somebody has asked for their end: `shutdown(wait=False)`."""
-        if os.getpid() == self.engine.process:
-            self.terminate() if self._closer is None else self.wait()
+        if os.getpid() != self.engine.process:
+            return
+        if self._finishes_at_exit and not hasattr(sys, "last_exc"):  # It has not ended by an exception.
+            self.begin_to_close()
+        if self._closer is None:
+            self.terminate()
+        else:
+            self.wait()
 
     def _show(self) -> None:
         is_last = False
@@ -141,6 +147,9 @@ class PoolExecutor(Caller):
         """Ends this program's workers at once, with the functions that they run, and all its futures."""
         if self._pool is not None and self._pool.engine.process == os.getpid():
             self._pool.terminate()
+
+    def kill_workers(self) -> None:
+        self.terminate_workers()
 
     def progress(self) -> Progress:
         return Progress(0, 0, 0) if self._pool is None else self._pool.progress()

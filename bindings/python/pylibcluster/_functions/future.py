@@ -6,9 +6,10 @@ import concurrent.futures
 import os
 import threading
 import time
-from concurrent.futures import BrokenExecutor, CancelledError
+from concurrent.futures import CancelledError
 from concurrent.futures._base import CANCELLED_AND_NOTIFIED as CANCELLED
 from concurrent.futures._base import FINISHED, PENDING
+from concurrent.futures.process import BrokenProcessPool
 from typing import Any, Callable, Generator, NamedTuple, Protocol, Sequence, TypeVar
 
 from pylibcluster._errors import ClusterError, error_of
@@ -22,7 +23,7 @@ _unlocked = threading.RLock()  # Guards all futures that have no lock of their o
 os.register_at_fork(after_in_child=getattr(_unlocked, "_at_fork_reinit"))
 
 
-class WorkerFailed(ClusterError, BrokenExecutor):
+class WorkerFailed(ClusterError, BrokenProcessPool):
     """Workers could not start, or died or were lost whenever they ran this function."""
 
 

@@ -167,6 +167,7 @@ def prepare(setup: dict[str, Any], ask: Callable[[str], Optional[Source]]) -> No
     sys.path[1:1] = filter(None, environment.get("PYTHONPATH", "").split(os.pathsep))
     if setup["is_local"]:
         sys.path[:] = setup["path"]
+        sys.modules["multiprocessing"].current_process().authkey = setup["authkey"]  # For the proxies of managers.
     elif setup["version"] == sys.version_info[:2]:  # On the program's own machine, all that it can import is there.
         sys.path += [path for path in setup["path"] if path not in sys.path and is_trusted(path)]
     write_files(setup["files"], ".")

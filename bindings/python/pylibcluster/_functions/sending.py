@@ -70,8 +70,7 @@ class Pickler:
         return self._functions.setdefault(function, b"\x80\x04c" + f"{module}\n{function.__qualname__}\n.".encode())
 
     def value(self, value: Any, dumps: Callable[..., bytes] = pickle.dumps) -> Parts:
-        """Raises a `TypeError` that says what to do if it cannot be sent."""
-        problem = None
+        problem: Exception | None = None
         try:
             data = dump(value, dumps)
             if self._names_main or not MAIN.search(data if isinstance(data, bytes) else data[min(2, len(data) - 1)]):
@@ -80,10 +79,9 @@ class Pickler:
             problem = raised
         if (cloudpickle := by_value()) is not None:
             return dump(value, cloudpickle.dumps)
-        why = f"cannot send this to a worker: {problem or 'an interactive program has no file for the workers to import'}"
-        if not isinstance(problem, TypeError):  # It is a function or a class that has no global name.
-            why += ". That works if the package cloudpickle is installed here: pip install cloudpickle"
-        raise TypeError(why) from problem
+        problem = problem or TypeError("an interactive program has no file from which workers can import this")
+        problem.add_note("Lambdas, closures and the functions of an interactive program need: pip install cloudpickle")
+        raise problem
 
 
 def _find(name: str) -> ModuleSpec | None:
