@@ -63,6 +63,8 @@ class Slots {
 
   // Lets jobs use only so many of the slots. Those that have more keep them.
   void set_limit(std::uint32_t limit) { limit_ = limit; }
+  // Lets a job that needs more slots than the limit run alone.
+  void set_overdraft(bool is_allowed) { allows_overdraft_ = is_allowed; }
   // So many jobs of one rank may wait beside those that run.
   void set_waiting_max(std::size_t jobs) { waiting_max_ = jobs; }
 
@@ -90,6 +92,7 @@ class Slots {
   const std::uint32_t count_;
   std::uint32_t limit_;
   std::uint32_t used_ = 0;
+  bool allows_overdraft_ = false;
   std::size_t waiting_max_ = 256;  // Each keeps a thread.
   Resources free_resources_;
   std::deque<Turn> resumed_;

@@ -2,9 +2,12 @@
 // thread.
 #include "cluster/node.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <utility>
 
+#include "agentlib/agent_parts.hpp"
 #include "agentlib/limits/machine.hpp"
 #include "base/check.hpp"
 #include "cluster/text.hpp"
@@ -25,6 +28,31 @@ Result<void> check_options(NodeOptions& options) {
   if (options.directory.empty() && options.agent) options.directory = options.agent->directory;
   if (options.directory.empty()) return wrong("a node needs a directory of its own");
   return {};
+}
+
+std::optional<work::OwnAgent> describe_agent(const std::shared_ptr<Agent>& agent,
+                                             const NodeOptions& options) {
+  if (!agent) return std::nullopt;
+  const AgentOptions& with = *options.agent;
+  const Scalar cpus = (with.reserved.empty() ? agent->resources() : with.resources).cpus();
+  work::OwnAgent own{.id = agent->id(),
+                     .cpus = static_cast<std::uint32_t>(cpus.in_thousandths() / 1000),
+                     .process = ::getpid(),
+                     .token = options.token};
+  own.masters = [weak = std::weak_ptr(agent)] {
+    const auto alive = weak.lock();
+    return alive ? AgentParts::masters(*alive) : std::vector<Endpoint>();
+  };
+  own.is_registered = [weak = std::weak_ptr(agent)] {
+    const auto alive = weak.lock();
+    return alive && alive->is_registered();
+  };
+  if (own.cpus == 0) own.refusal = "the agent has less than one cpu that is not reserved";
+  if (with.launcher) own.refusal = "the agent has a `launcher`, which may run no shell commands";
+  if (own.masters().empty()) own.refusal = "the agent has no masters";
+  if (options.is_member && !options.leads_tasks)
+    own.refusal = "`NodeOptions::leads_tasks` is false";
+  return own;
 }
 
 }  // namespace
@@ -85,8 +113,8 @@ Result<Work> Node::open_work(WorkOptions options) {
                                                             : Endpoint();
     if (is_wildcard_host(address.host) && advertised != Endpoint()) address = advertised;
     if (!node.call_port) {
-      node.call_port =
-          std::make_shared<work::CallPort>(node.outer, advertised, node.options.directory);
+      node.call_port = std::make_shared<work::CallPort>(
+          node.outer, advertised, node.options.directory, describe_agent(node.agent, node.options));
       if (node.is_closed || (node.working && node.failure)) node.call_port->close();
       if (node.working) node.call_port->open(node.working->listener());
       if (node.master) node.call_port->open(replog::listener_of(node.master->log()));

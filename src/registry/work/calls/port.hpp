@@ -1,6 +1,7 @@
 // A node's sessions of calls. A node may have several `Work`s, so a dialer first names the copy
 // that it wants. Each end is a member of the log, or has a certificate for the space of the two
-// copies. Calls within the node need no socket. Node thread only, except for `endpoint`.
+// copies. Calls within the node need no socket. Node thread only, except for `endpoint`,
+// `directory` and `agent`.
 #pragma once
 
 #include <map>
@@ -9,6 +10,7 @@
 #include <utility>
 
 #include "registry/work/calls/frames.hpp"
+#include "registry/work/calls/own_agent.hpp"
 #include "runtime/host.hpp"
 #include "runtime/transport.hpp"
 
@@ -28,11 +30,16 @@ class CallPort final : private runtime::SessionHandler {
   };
 
   // An empty `endpoint` means the one that the members know for this node.
-  CallPort(runtime::Host& host, Endpoint endpoint, std::string directory)
-      : host_(host), endpoint_(std::move(endpoint)), directory_(std::move(directory)) {}
+  CallPort(runtime::Host& host, Endpoint endpoint, std::string directory,
+           std::optional<OwnAgent> agent = {})
+      : host_(host),
+        endpoint_(std::move(endpoint)),
+        directory_(std::move(directory)),
+        agent_(std::move(agent)) {}
 
   const Endpoint& endpoint() const { return endpoint_; }
   const std::string& directory() const { return directory_; }  // That of the node.
+  const std::optional<OwnAgent>& agent() const { return agent_; }
   void open(runtime::ListenerId);
   void close();  // Ends all sessions, for good.
 
@@ -66,6 +73,7 @@ class CallPort final : private runtime::SessionHandler {
   runtime::Host& host_;
   const Endpoint endpoint_;
   const std::string directory_;
+  const std::optional<OwnAgent> agent_;
   runtime::ListenerId listener_;
   bool is_closed_ = false;
   std::map<CopyId, Served> callees_;
