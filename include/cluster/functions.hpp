@@ -56,8 +56,8 @@ inline constexpr std::size_t inline_value_size_max = 64 << 10;
 inline constexpr std::size_t saved_value_size_max = 512 << 10;
 
 struct FunctionOptions {
-  // The number of calls that this copy runs at a time. None: one for each processor. With 0 it only
-  // submits.
+  // The number of calls that this copy runs at a time. With 0 it only submits. None: one for each
+  // processor, or if the node has an agent, for each cpu that the copy can borrow there.
   std::optional<std::uint32_t> slots{};
   Resources resources{};  // What it offers to calls that have `needs`, such as "gpus:1;mem:4096".
   // Large values beyond this many bytes go to files in the node's directory.

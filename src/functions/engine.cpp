@@ -6,6 +6,7 @@
 #include <thread>
 #include <utility>
 
+#include "functions/borrower.hpp"
 #include "functions/parts.hpp"
 #include "registry/registry_access.hpp"
 #include "registry/work/calls/exchange.hpp"
@@ -24,6 +25,16 @@ bool is_simulated(runtime::Host& host) { return host.disks() != nullptr; }
 std::string directory_of(const std::optional<Work>& work, runtime::Host& host) {
   const work::CallPort* port = work ? keeper_of(*work).exchange().port() : nullptr;
   return port == nullptr || is_simulated(host) ? "" : port->directory();
+}
+
+const work::OwnAgent* agent_of(const std::optional<Work>& work) {
+  const work::CallPort* port = work ? keeper_of(*work).exchange().port() : nullptr;
+  return port != nullptr && port->agent() ? &*port->agent() : nullptr;
+}
+
+std::uint32_t default_slots(const work::OwnAgent* agent, runtime::Host& host) {
+  if (agent != nullptr && agent->refusal.empty()) return agent->cpus;
+  return is_simulated(host) ? 2 : std::max(std::thread::hardware_concurrency(), 1U);
 }
 
 }  // namespace
@@ -79,8 +90,7 @@ Engine::Engine(runtime::Host& on, std::optional<Work> joined, FunctionOptions op
       delivery(host.delivery()),
       work_options(work ? keeper_of(*work).options() : WorkOptions{.member = "this program"}),
       copy(host.random_seed() | 1),
-      slots(options.slots.value_or(
-          is_simulated(host) ? 2 : std::max(std::thread::hardware_concurrency(), 1U))),
+      slots(options.slots.value_or(default_slots(agent_of(work), host))),
       resources(std::move(options.resources)),
       space(std::make_shared<ValueSpace>(
           directory_of(work, host), options.memory_max,
@@ -88,7 +98,10 @@ Engine::Engine(runtime::Host& on, std::optional<Work> joined, FunctionOptions op
       loop(std::make_shared<Loop>(host)),
       runner(std::make_shared<Runner>(
           Slots(slots, resources), [own = loop] { own->soon([] {}); }, simulator())),
-      window_time(std::chrono::milliseconds(work ? 10 : 200)) {}
+      window_time(std::chrono::milliseconds(work ? 10 : 200)) {
+  if (const auto* agent = agent_of(work); agent != nullptr && !options.slots)
+    borrower = Borrower::open(*this, *agent);
+}
 
 Engine::~Engine() = default;
 
@@ -135,7 +148,7 @@ Result<void> Engine::join() {
   const auto leave = [self = shared_from_this()](Duration timeout) {
     Promise<void> left(self->delivery);
     Op<void> op = left.op();
-    self->soon([timeout, left = std::move(left)](Parts& parts) mutable {
+    self->after_submissions([timeout, left = std::move(left)](Parts& parts) mutable {
       parts.leave(timeout, std::move(left));
     });
     return op;
@@ -165,6 +178,7 @@ Result<void> Engine::serve(const std::string& name,
 void Engine::stop(const std::function<void()>& unblock) {
   if (is_closed_.exchange(true)) return;
   loop->close([this] { parts_.reset(); });
+  if (borrower) borrower->stop();
   if (unblock) unblock();
   runner->stop();
   catalog.clear();

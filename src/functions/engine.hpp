@@ -31,6 +31,7 @@ using cluster_detail::ScopeRef;
 using cluster_detail::SignatureRef;
 using cluster_detail::StoredValue;
 
+class Borrower;
 struct Parts;
 
 // The functions that this copy has defined. Any thread may call.
@@ -65,6 +66,11 @@ class Engine : public std::enable_shared_from_this<Engine> {
   void soon(Step step) {
     loop->soon([this, step = std::move(step)]() mutable { step(*parts_); });
   }
+  template <class Step>
+  void after_submissions(Step step, bool may_wait = false) {
+    loop->in_batch(
+        loop->submissions, [this, step = std::move(step)]() mutable { step(*parts_); }, may_wait);
+  }
   Result<void> define(SignatureRef, FunctionAddress, Body);
   std::optional<Error> refusal() const;  // Has a value after `close`, and in a fork.
   bool may_block() const;
@@ -85,6 +91,7 @@ class Engine : public std::enable_shared_from_this<Engine> {
   const std::shared_ptr<Runner> runner;
   // A copy gets calls for about this long in advance.
   const Duration window_time;
+  std::shared_ptr<Borrower> borrower;  // Null if the slots are the copy's own.
   Catalog catalog;
   std::atomic<std::uint64_t> known_slots = 0;  // Those of all copies that take its calls.
   struct {

@@ -8,6 +8,7 @@
 #include "base/bytes/sha256.hpp"
 #include "cluster/actors.hpp"
 #include "cluster/recipes.hpp"
+#include "functions/borrower.hpp"
 #include "functions/parts.hpp"
 #include "registry/work/instance.hpp"
 #include "registry/work/keeper.hpp"
@@ -246,6 +247,8 @@ Metrics Functions::metrics() const {
   add("spilled_bytes", "Large values in files.", now.spilled_bytes);
   add("slots", "Calls that this copy can run at a time.", scope_->engine->slots);
   add("used_slots", "Slots that calls have now.", demand.used);
+  if (const auto& borrower = scope_->engine->borrower)
+    add("borrowed_slots", "Cpus that this copy holds on its agent.", borrower->cpus());
   add("known_slots", "Slots of all copies that take this copy's calls.",
       scope_->engine->known_slots);
   return all;

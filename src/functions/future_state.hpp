@@ -95,6 +95,7 @@ class CallScope : public functions::Job {
   // Returns the future of a new call, once there is room for it. A child ends with this scope.
   FutureRef admit(std::size_t bytes, bool is_child);
   bool has_room();
+  bool has_backlog() const { return open_calls_ > 2 * engine->known_slots + 16; }
   void cancel_children();
   void end_children();  // Later ones are cancelled too.
   void cancel();
@@ -116,7 +117,7 @@ class CallScope : public functions::Job {
   std::stop_source stop_;
   std::mutex mutex_;
   bool has_ended_ = false;
-  std::size_t open_calls_ = 0;
+  std::atomic<std::size_t> open_calls_ = 0;
   std::size_t open_bytes_ = 0;
   FutureRef room_;  // Is completed when half of the room is free again.
   std::map<functions::CallNumber, std::weak_ptr<FutureState>> children_;

@@ -22,7 +22,8 @@ void Loop::close(const std::function<void()>& last) {
   last();
   timers_.clear();
   drop(inbox_.take());
-  drop(batch_.take());
+  drop(submissions.steps.take());
+  drop(results.steps.take());
   host_.post([alarm = alarm_] { alarm->reset(); });
 }
 
@@ -32,19 +33,20 @@ void Loop::soon(Callback step) {
   if (is_first) delivery_->execute([self = shared_from_this()] { self->turn(); });
 }
 
-void Loop::in_batch(Callback step, bool may_wait) {
-  const bool is_first = batch_.push(std::move(step));
-  if (is_closed_) return drop(batch_.take());
+void Loop::in_batch(Batch& batch, Callback step, bool may_wait) {
+  const bool is_first = batch.steps.push(std::move(step));
+  if (is_closed_) return drop(batch.steps.take());
+  const auto run = [&batch] { run_batch(batch); };
   if (!may_wait) {
-    if (!is_batch_due_.exchange(true)) soon([this] { run_batch(); });
+    if (!batch.is_due.exchange(true)) soon(run);
   } else if (is_first) {
-    soon([this] { after(std::chrono::milliseconds(2), [this] { run_batch(); }); });
+    soon([this, run] { after(std::chrono::milliseconds(2), run); });
   }
 }
 
-void Loop::run_batch() {
-  is_batch_due_ = false;
-  for (Callback& step : batch_.take()) std::exchange(step, {})();
+void Loop::run_batch(Batch& batch) {
+  batch.is_due = false;
+  for (Callback& step : batch.steps.take()) std::exchange(step, {})();
 }
 
 // A dropped step ends its futures, which post further steps. A long chain must not recurse.

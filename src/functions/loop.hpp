@@ -21,6 +21,11 @@ class Loop : public std::enable_shared_from_this<Loop> {
  public:
   using Timer = std::pair<Time, std::uint64_t>;
 
+  struct Batch {
+    runtime::Inbox<Callback> steps;
+    std::atomic<bool> is_due = false;
+  };
+
   explicit Loop(runtime::Host& host) : host_(host), delivery_(host.delivery()) {}
 
   void open(std::function<void()> end_of_turn);
@@ -29,9 +34,9 @@ class Loop : public std::enable_shared_from_this<Loop> {
 
   // Any thread may call these three.
   void soon(Callback step);
-  // These steps keep their order, and may wait 2 ms for more of them: waking the threads between
-  // two copies costs as much as a short call.
-  void in_batch(Callback step, bool may_wait);
+  // The steps of a batch keep their order, and may wait 2 ms for more of them: waking the threads
+  // between two copies costs as much as a short call.
+  void in_batch(Batch&, Callback step, bool may_wait);
   template <class T, class Step>
   void then(Op<T> op, Step step) {
     op.then([self = shared_from_this(), step = std::move(step)](Result<T> result) mutable {
@@ -45,17 +50,18 @@ class Loop : public std::enable_shared_from_this<Loop> {
   Timer after(Duration, Callback step);
   void cancel(const Timer& timer) { timers_.erase(timer); }
 
+  Batch submissions;
+  Batch results;
+
  private:
   void turn();
-  void run_batch();
+  static void run_batch(Batch&);
   void arm();
   static void drop(std::vector<Callback>);
 
   runtime::Host& host_;
   const std::shared_ptr<Executor> delivery_;
   runtime::Inbox<Callback> inbox_;
-  runtime::Inbox<Callback> batch_;
-  std::atomic<bool> is_batch_due_ = false;
   std::atomic<bool> is_closed_ = false;
 
   std::mutex turn_mutex_;  // Guards the rest.

@@ -29,7 +29,8 @@ bool Slots::withdraw(Job& job) {
 }
 
 bool Slots::fits(const Job& job) const {
-  return job.slots <= free() && (job.needs.empty() || free_resources_.contains(job.needs));
+  const bool has_slots = job.slots <= free() || (allows_overdraft_ && used_ == 0 && limit_ > 0);
+  return has_slots && (job.needs.empty() || free_resources_.contains(job.needs));
 }
 
 // Nothing overtakes a job that does not fit yet, so it cannot starve.
@@ -67,7 +68,7 @@ Slots::Turn Slots::begin(Turn turn) {
 Jobs Slots::take_followers(const Job& leader, std::size_t count_max,
                            const std::function<bool(const Job&)>& fits) {
   Jobs followers;
-  count_max = std::min(count_max, queued_ / std::max(limit_, 1U));
+  count_max = std::clamp(queued_ / std::max(limit_, 1U), count_max / 4, count_max);
   while (followers.size() < count_max && resumed_.empty() && !queues_.empty()) {
     const auto& [rank, jobs] = *queues_.begin();
     if (rank != leader.rank || !fits(*jobs.front())) break;

@@ -84,7 +84,8 @@ FutureRef submit(const ScopeRef& given, Arguments arguments, Submission how) {
     }
     size += argument.value.view().size();
   }
-  FutureRef future = given->for_this_thread().admit(size, !how.is_detached);
+  CallScope& scope = given->for_this_thread();
+  FutureRef future = scope.admit(size, !how.is_detached);
   if (future->is_done()) return future;
   ++engine->counts.submitted;
   future->subject = how.subject;
@@ -98,9 +99,12 @@ FutureRef submit(const ScopeRef& given, Arguments arguments, Submission how) {
     }
   }
   auto call = std::make_unique<Waiting>(Completer(future), std::move(arguments), std::move(how));
-  engine->soon([future, call = std::move(call)](Parts& parts) mutable {
-    begin_waiting(parts, future, std::move(call));
-  });
+  // A function will probably wait for its calls at once.
+  engine->after_submissions(
+      [future, call = std::move(call)](Parts& parts) mutable {
+        begin_waiting(parts, future, std::move(call));
+      },
+      !scope.is_call && scope.has_backlog());
   return future;
 }
 

@@ -6,6 +6,7 @@
 #include <ranges>
 #include <utility>
 
+#include "functions/borrower.hpp"
 #include "functions/parts.hpp"
 #include "functions/submission.hpp"
 
@@ -100,7 +101,8 @@ class Worker::Running final : public Invocation {
 
   // A second report says that its slots are free.
   void report(bool is_busy) override {
-    engine->loop->in_batch([own = ref()] { own->worker_.on_finished(own); }, is_busy);
+    engine->loop->in_batch(
+        engine->loop->results, [own = ref()] { own->worker_.on_finished(own); }, is_busy);
   }
 
   void progress(double now) override {
@@ -311,6 +313,7 @@ void Worker::on_lost(LinkId link) {
 void Worker::report() {
   parts_.engine.runner->add(std::exchange(ready_, {}));
   Load now = parts_.engine.runner->load();
+  if (parts_.engine.borrower) now = parts_.engine.borrower->on_demand(now);
   now.idle -= static_cast<std::uint32_t>(std::min<std::size_t>(now.idle, fetching_));
   for (auto& [link, owner] : owners_) {
     const Load load{now.idle, now.has_backlog && !owner.calls.empty()};

@@ -122,6 +122,7 @@ Result<std::optional<ProcessFrame>> ProcessChannel::next(std::optional<Duration>
       if (auto kept = on_value(**frame); !kept) return std::move(kept).error();
       continue;
     }
+    if (!socket_) return Error{Errc::unreachable, "it has no connection"};
     flush();
     std::array asked{
         pollfd{socket_.get(), static_cast<short>(output_.empty() ? POLLIN : POLLIN | POLLOUT), 0},
