@@ -1,1 +1,1 @@
-cluster_layer(functions COLD LINK cluster_work PRIVATE cluster_net cluster_base_files cluster_scheduler)
+cluster_layer(functions LINK cluster_work PRIVATE cluster_net cluster_base_files cluster_scheduler)

@@ -36,17 +36,17 @@ void Loop::soon(Callback step) {
 void Loop::in_batch(Batch& batch, Callback step, bool may_wait) {
   const bool is_first = batch.steps.push(std::move(step));
   if (is_closed_) return drop(batch.steps.take());
-  const auto run = [&batch] { run_batch(batch); };
   if (!may_wait) {
-    if (!batch.is_due.exchange(true)) soon(run);
+    make_due(batch);
   } else if (is_first) {
-    soon([this, run] { after(std::chrono::milliseconds(2), run); });
+    soon([this, &batch] {
+      after(std::chrono::milliseconds(2), [this, &batch] { make_due(batch); });
+    });
   }
 }
 
-void Loop::run_batch(Batch& batch) {
-  batch.is_due = false;
-  for (Callback& step : batch.steps.take()) std::exchange(step, {})();
+void Loop::make_due(Batch& batch) {
+  if (!batch.is_due.exchange(true)) soon([] {});
 }
 
 // A dropped step ends its futures, which post further steps. A long chain must not recurse.
@@ -71,7 +71,14 @@ Loop::Timer Loop::after(Duration time, Callback step) {
 void Loop::turn() {
   const std::lock_guard lock(turn_mutex_);
   if (is_closed_) return;
-  for (Callback& step : inbox_.take()) std::exchange(step, {})();
+  // The batches are taken first, so that none of their steps overtakes an earlier one of `soon`.
+  const auto take = [](Batch& batch) {
+    return batch.is_due.exchange(false) ? batch.steps.take() : std::vector<Callback>();
+  };
+  auto finished = take(results), submitted = take(submissions), others = inbox_.take();
+  for (auto* steps : {&others, &finished, &submitted}) {
+    for (Callback& step : *steps) std::exchange(step, {})();
+  }
   const Time now = timers_.empty() ? Time() : host_.now();
   while (!timers_.empty() && timers_.begin()->first.first <= now)
     timers_.extract(timers_.begin()).mapped()();

@@ -55,7 +55,7 @@ class Loop : public std::enable_shared_from_this<Loop> {
 
  private:
   void turn();
-  static void run_batch(Batch&);
+  void make_due(Batch&);
   void arm();
   static void drop(std::vector<Callback>);
 

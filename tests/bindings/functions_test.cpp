@@ -36,7 +36,7 @@ struct Hanging {
     self.begun.set_value();
     while (cluster_run_is_cancelled(call) == 0) {
       cluster_run_progress(call, 0.25);
-      std::this_thread::sleep_for(std::chrono::milliseconds(1));
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));  // poll
     }
     self.has_returned = true;
     return CLUSTER_E_CANCELLED;
