@@ -119,7 +119,7 @@ class Functions(PoolExecutor, Part):
             raise
         self.work, self._runtime = work, work._runtime
         self._pool = Pool(engine, pickler, functools.partial(_known_slots, engine), close and functools.partial(close, work),
-                          options.get("progress", False), finishes_at_exit=True)
+                          options.get("progress", False))
         work.on_closed = self._pool.begin_to_close
 
     def actors(self, kind: type[_Actor], *, name: str | None = None, saved: bool = True, count: int = 64) -> Actors[_Actor]:

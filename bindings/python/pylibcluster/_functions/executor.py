@@ -41,8 +41,7 @@ class Pool:
     """Owns an engine. It does not refer to its executor, so it can end the workers when that is dropped."""
 
     def __init__(self, engine: Engine, pickler: Pickler, count_workers: Callable[[], int],
-                 close: Callable[[], None] | None, shows_progress: bool, finishes_at_exit: bool = False) -> None:
-        self._finishes_at_exit = finishes_at_exit
+                 close: Callable[[], None] | None, shows_progress: bool) -> None:
         self.engine, self.pickler = engine, pickler
         self._count_workers, self._close = count_workers, close
         self._lock = threading.Lock()
@@ -96,7 +95,7 @@ class Pool:
     def _at_exit(self) -> None:
         if os.getpid() != self.engine.process:
             return
-        if self._finishes_at_exit and not hasattr(sys, "last_exc"):  # It has not ended by an exception.
+        if not hasattr(sys, "last_exc"):  # It has not ended by an exception.
             self.begin_to_close()
         if self._closer is None:
             self.terminate()
