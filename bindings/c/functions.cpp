@@ -46,7 +46,7 @@ ForeignBody body_of(std::shared_ptr<Queue> queue, cluster_function function, voi
     cluster_run run{queue, call, static_cast<ForeignActor*>(actor)};
     const std::int32_t code = function(context, &run, slices.data(), slices.size());
     if (code == CLUSTER_OK) return std::move(run.result);
-    return Error{taken_error(code), std::move(run.failure)};
+    return Error{taken_error(code), run.failure.empty() ? cluster_error_name(code) : run.failure};
   };
 }
 

@@ -8,6 +8,7 @@ import "C"
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"reflect"
 	"sync"
 	"sync/atomic"
@@ -89,13 +90,19 @@ func libclusterRunFunction(reference unsafe.Pointer, raw *C.cluster_run, argumen
 		arguments: unsafe.Slice((*C.cluster_slice)(unsafe.Pointer(arguments)), count)}
 	defer run.end()
 
-	err := catchPanic(func() error {
-		result, err := defined.body(run)
-		if err != nil {
-			return errorForCaller(err) // It calls methods of the program's error.
-		}
-		return refusal(C.shim_run_return(raw, startOf(result), C.size_t(len(result))))
-	})
+	// On the library's thread, runtime.Goexit would end the process.
+	err, ended := errors.New("the function has called runtime.Goexit"), make(chan struct{})
+	go func() {
+		defer close(ended)
+		err = catchPanic(func() error {
+			result, err := defined.body(run)
+			if err != nil {
+				return errorForCaller(err) // It calls methods of the program's error.
+			}
+			return refusal(C.shim_run_return(raw, startOf(result), C.size_t(len(result))))
+		})
+	}()
+	<-ended
 	if err == nil {
 		return C.CLUSTER_OK
 	}

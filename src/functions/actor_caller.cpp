@@ -68,8 +68,7 @@ void ActorCaller::send_batch(const Name& name, Line& line) {
       at = line.calls.erase(at);
       continue;
     }
-    if (!queued.future) break;
-    queued.future->mark_sent();
+    if (!queued.future || !queued.future->mark_sent()) break;
     for (const Input& input : queued.entry.inputs) size += input.data.size();
     batch.calls.push_back(queued.entry);
     ++at;

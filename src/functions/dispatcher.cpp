@@ -29,7 +29,7 @@ Dispatcher::~Dispatcher() {
 void Dispatcher::begin(Order order) {
   parts_.mesh.reach_all();
   const Recipe& recipe = *order.recipe;
-  parts_.owned.pin_inputs(recipe);
+  parts_.owned.pin_inputs(recipe, !order.future);
   const auto [group, is_new] = groups_.try_emplace(
       {order.rank, recipe.function, recipe.version, recipe.slots, recipe.needs});
   if (is_new && !recipe.needs.empty()) {
@@ -225,16 +225,18 @@ void Dispatcher::on(LinkId link, const Done& done) {
     return retry(*call, result.error());
   }
   mean_times_.add(call->order.recipe->name, std::min(done.took, parts_.engine.window_time));
+  if (call->order.future) parts_.owned.note_use(*call->order.recipe);
   if (!result || !done.kept_size) return end(*call, result);
   const Order& order = call->order;
   if (order.future) {
-    const ValueRef ref = parts_.owned.add(order.number, *done.kept_size, link,
-                                          parts_.engine.work ? order.recipe : RecipeRef());
+    const ValueRef ref =
+        parts_.owned.add(order.number, *done.kept_size, link,
+                         parts_.engine.work ? order.recipe : RecipeRef(), done.checksum);
     // If it was cancelled meanwhile, nobody has the value.
     order.future->pins_value = order.future->complete(Answer{.ref = ref});
     if (!order.future->pins_value) parts_.owned.unpin(order.number);
   } else {
-    parts_.owned.on_recomputed(order.number, *done.kept_size, link);
+    parts_.owned.on_recomputed(order.number, *done.kept_size, done.checksum, link);
   }
   forget(*call);
 }
@@ -322,7 +324,7 @@ void Dispatcher::forget(OwnCall& call) {
     groups_.erase(call.group);
   }
   const auto held = calls_.extract(call.order.number);
-  parts_.owned.unpin_inputs(*call.order.recipe);
+  parts_.owned.unpin_inputs(*call.order.recipe, !call.order.future);
 }
 
 }  // namespace cluster::functions

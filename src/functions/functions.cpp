@@ -59,6 +59,7 @@ FutureRef submit_call(const ScopeRef& scope, SignatureRef signature, const Submi
       options.slots, options.needs.empty() ? "" : options.needs.to_string(), options.time_limit);
   functions::Submission how{.is_detached = !options.key.empty(), .timeout = options.timeout};
   if (how.is_detached) {
+    how.has_key = true;
     how.size_max = saved_value_size_max;
     how.subject = short_sha256(functions::result_key(options.key));
   }
@@ -101,6 +102,7 @@ Result<void> provide_actors(const ScopeRef& scope, ActorTypeRef type, const Acto
   const WorkSpec spec{.count = options.count, .is_sticky = !type->save};
   if (engine->slots > 0) {
     const auto stop = [engine, type](const Piece& piece, StopReason) {
+      if (engine->refusal()) return piece.stopped();
       engine->soon([piece, type](Parts& parts) { parts.actor_host.stop(piece, type->name); });
     };
     const auto provided = engine->work->provide(kind, functions::LateKind::undeclared(spec),

@@ -61,7 +61,7 @@ bool FutureState::leave_queue(Stage next) {
 }
 
 bool FutureState::withdraw() {
-  if (subject != 0 || engine->refusal()) return false;
+  if (has_key || engine->refusal()) return false;
   if (leave_queue(Stage::withdrawn)) {
     abandon(Errc::cancelled);
   } else if (!is_done() && engine->may_block()) {

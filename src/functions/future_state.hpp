@@ -58,6 +58,7 @@ class FutureState : public std::enable_shared_from_this<FutureState> {
   const functions::CallNumber number;
   // A hash of its key or its actor, or 0. A call with the same subject cannot wait for it.
   std::atomic<std::uint64_t> subject = 0;
+  std::atomic<bool> has_key = false;
   std::atomic<bool> is_interrupted = false;  // A keyed call has failed with its copy.
   std::atomic<bool> pins_value = false;      // Its answer is a value of this copy.
 

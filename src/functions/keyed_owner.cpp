@@ -33,6 +33,7 @@ Result<void> KeyedOwner::provide() {
     own->soon([piece](Parts& parts) { parts.keyed_owner.start(piece); });
   };
   const auto stop = [own = engine.shared_from_this()](const Piece& piece, StopReason why) {
+    if (own->refusal()) return piece.stopped();
     own->soon(
         [piece, why](Parts& parts) { parts.keyed_owner.stop(piece, why != StopReason::lost); });
   };

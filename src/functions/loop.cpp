@@ -76,6 +76,7 @@ void Loop::turn() {
     return batch.is_due.exchange(false) ? batch.steps.take() : std::vector<Callback>();
   };
   auto finished = take(results), submitted = take(submissions), others = inbox_.take();
+  if (results.is_due || submissions.is_due) soon([] {});  // Its wake-up may be among `others`.
   for (auto* steps : {&others, &finished, &submitted}) {
     for (Callback& step : *steps) std::exchange(step, {})();
   }

@@ -29,8 +29,9 @@ ValueRef OwnedValues::ref_of(CallNumber number, const Value& value) const {
 }
 
 ValueRef OwnedValues::add(CallNumber number, std::uint64_t size, LinkId holder,
-                          const RecipeRef& recipe) {
+                          const RecipeRef& recipe, std::uint32_t checksum) {
   Value& value = values_[number];
+  value.checksum = checksum;
   value.size = size;
   if (recipe && recipe->attempts_max > 1) {
     value.recipe = recipe;
@@ -52,12 +53,22 @@ void OwnedValues::unpin(CallNumber number) {
   collect(number);
 }
 
-void OwnedValues::pin_inputs(const Recipe& recipe) {
-  for_own_inputs(recipe, [this](CallNumber input) { ++values_.at(input).pins; });
+void OwnedValues::pin_inputs(const Recipe& recipe, bool is_again) {
+  for_own_inputs(recipe, [&](CallNumber input) {
+    ++values_.at(input).pins;
+    if (is_again) ++values_.at(input).pins_again;
+  });
 }
 
-void OwnedValues::unpin_inputs(const Recipe& recipe) {
-  for_own_inputs(recipe, [this](CallNumber input) { unpin(input); });
+void OwnedValues::unpin_inputs(const Recipe& recipe, bool is_again) {
+  for_own_inputs(recipe, [&](CallNumber input) {
+    if (is_again) --values_.at(input).pins_again;
+    unpin(input);
+  });
+}
+
+void OwnedValues::note_use(const Recipe& recipe) {
+  for_own_inputs(recipe, [this](CallNumber input) { ++values_.at(input).uses; });
 }
 
 std::uint64_t OwnedValues::bytes_at(std::uint64_t copy, const Recipe& recipe) const {
@@ -100,6 +111,7 @@ void OwnedValues::drop_recipe(Value& value) {
 void OwnedValues::add_holder(CallNumber number, Value& value, LinkId holder) {
   value.askers.erase(holder);
   value.holders.insert(holder);
+  value.was_here = value.was_here || Mesh::is_own(holder);
   relieve_leavers(number, value);
 }
 
@@ -184,12 +196,24 @@ void OwnedValues::answer_all(CallNumber number, Value& value) {
   for (const LinkId asker : value.askers) answer(number, value, asker);
 }
 
-void OwnedValues::on_recomputed(CallNumber number, std::uint64_t size, LinkId holder) {
+// True if nobody can see both values: its only user was lost too, and is checked in turn.
+bool OwnedValues::may_differ(const Value& value) {
+  return !value.was_here &&
+         (value.uses == 0 || (value.uses == 1 && value.pins == value.pins_again));
+}
+
+void OwnedValues::on_recomputed(CallNumber number, std::uint64_t size, std::uint32_t checksum,
+                                LinkId holder) {
   const auto found = values_.find(number);
   if (found == values_.end()) return parts_.mesh.send(holder, Free{number});
   Value& value = found->second;
+  if ((size != value.size || checksum != value.checksum) && !may_differ(value)) {
+    parts_.mesh.send(holder, Free{number});
+    return fail(number, "its function now returns other bytes than those that were already used");
+  }
   value.is_recomputing = false;
   value.size = size;
+  value.checksum = checksum;
   add_holder(number, value, holder);
   answer_all(number, value);
   collect(number);

@@ -21,13 +21,16 @@ class OwnedValues {
   explicit OwnedValues(Parts& parts) : parts_(parts) {}
 
   // The new value has one pin.
-  ValueRef add(CallNumber, std::uint64_t size, LinkId holder, const RecipeRef&);
+  ValueRef add(CallNumber, std::uint64_t size, LinkId holder, const RecipeRef&,
+               std::uint32_t checksum = 0);
   void unpin(CallNumber);
-  void pin_inputs(const Recipe&);
-  void unpin_inputs(const Recipe&);
+  // `is_again`: the call computes a lost result.
+  void pin_inputs(const Recipe&, bool is_again);
+  void unpin_inputs(const Recipe&, bool is_again);
+  void note_use(const Recipe&);  // The call has ended, and has seen its inputs.
   std::uint64_t bytes_at(std::uint64_t copy, const Recipe&) const;  // Counts its inputs there.
 
-  void on_recomputed(CallNumber, std::uint64_t size, LinkId holder);
+  void on_recomputed(CallNumber, std::uint64_t size, std::uint32_t checksum, LinkId holder);
   void fail(CallNumber, const std::string& why);  // It cannot be computed again.
 
   void on(LinkId, const Offer&);
@@ -38,7 +41,11 @@ class OwnedValues {
  private:
   struct Value {
     std::uint64_t size = 0;
+    std::uint32_t checksum = 0;
     std::size_t pins = 1;
+    std::size_t pins_again = 0;  // Those among them that compute lost results.
+    std::size_t uses = 0;
+    bool was_here = false;       // So the program may have read it.
     std::size_t dependents = 0;  // Recipes that name it.
     RecipeRef recipe{};
     std::uint32_t depth = 0;  // The length of the longest chain of recipes behind it.
@@ -54,6 +61,7 @@ class OwnedValues {
   template <class Visit>
   void for_own_inputs(const Recipe&, Visit) const;
   ValueRef ref_of(CallNumber, const Value&) const;
+  static bool may_differ(const Value&);
   void add_holder(CallNumber, Value&, LinkId);
   void drop_holder(Value&, LinkId);
   void answer(CallNumber, Value&, LinkId asker);

@@ -89,6 +89,7 @@ FutureRef submit(const ScopeRef& given, Arguments arguments, Submission how) {
   if (future->is_done()) return future;
   ++engine->counts.submitted;
   future->subject = how.subject;
+  future->has_key = how.has_key;
   for (Argument& argument : arguments) {
     if (argument.value.view().size() <= inline_value_size_max) continue;
     const Payload large = std::exchange(argument.value, {});

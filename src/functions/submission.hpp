@@ -17,6 +17,7 @@ struct Submission {
   std::size_t size_max = inline_arguments_size_max;
   Duration timeout{};
   std::uint64_t subject = 0;
+  bool has_key = false;
   // It is called in the loop, in the order of the submissions. It may be empty.
   std::move_only_function<void(Parts&, const FutureRef&)> on_begun{};
   // It is called in the loop, unless an argument has failed.

@@ -6,6 +6,7 @@
 #include <ranges>
 #include <utility>
 
+#include "base/bytes/crc32c.hpp"
 #include "functions/borrower.hpp"
 #include "functions/parts.hpp"
 #include "functions/submission.hpp"
@@ -92,6 +93,8 @@ class Worker::Running final : public Invocation {
     }
     if (result) {
       kept = std::move(result->large);
+      if (kept && order.recipe->attempts_max > 1 && engine->registry)
+        done.checksum = crc32c(kept->view());
       done.ending.data = std::move(result->small);
     } else {
       done.blame = blame;

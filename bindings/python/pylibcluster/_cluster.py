@@ -12,6 +12,7 @@ from typing import Any, Callable, Iterable, Mapping, Sequence, TypedDict, Unpack
 
 from pylibcluster._discovery import find_cluster, find_token
 from pylibcluster._errors import InvalidArgument
+from pylibcluster._functions.calls import Caller, CallOptions
 from pylibcluster._functions.executor import Pool, PoolExecutor
 from pylibcluster._functions.future import Request
 from pylibcluster._functions.job import JobWorkers, Plan
@@ -129,6 +130,13 @@ class Cluster(PoolExecutor):
         self._starting = threading.Lock()
         self._request = Request("", attempts=options.get("attempts", 3))
         self._is_shut_down = False
+
+    def options(self, **options: Unpack[CallOptions]) -> Caller:
+        """Returns an object with `submit` and `map`, whose calls have this `timeout`, `time_limit` or `attempts`."""
+        if refused := {"key", "needs", "slots"} & options.keys():
+            raise InvalidArgument(f"only `Functions` has the option {min(refused)}; the workers of a `Cluster` are "
+                                  "alike, and have its `resources`")
+        return super().options(**options)
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         """Ends the workers after the last call. Without `wait` the program ends only after them."""

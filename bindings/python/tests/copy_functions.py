@@ -8,7 +8,7 @@ import sys
 import time
 
 import pylibcluster as cluster
-from cluster_functions import wait_for
+from cluster_functions import Odd, wait_for
 
 model = None
 
@@ -76,6 +76,15 @@ def count_and_die(file):
     os._exit(3)
 
 
+class SlowToLoad:
+    def __reduce__(self):
+        return time.sleep, (1.2,)
+
+
+def fail_twice():
+    raise ExceptionGroup("both", [Odd(3, 7), KeyError(1)])
+
+
 def report(end):
     cluster.current_call().progress(0.25)
     return wait_for(end)
@@ -86,9 +95,10 @@ def scale(array):
     return float(array.sum())
 
 
-def where(size):
-    """Returns the process of this copy, and a large value."""
-    return int(pathlib.Path(f"/proc/{os.getppid()}/stat").read_text().rpartition(") ")[2].split()[1]), bytes(size)
+def note_copy(file, argument, function=bytes):
+    """Writes the id of this copy's process, which is the worker's grandparent."""
+    file.write_text(pathlib.Path(f"/proc/{os.getppid()}/stat").read_text().rpartition(") ")[2].split()[1])
+    return function(argument)
 
 
 class Account:
@@ -104,6 +114,9 @@ class Account:
     def die(self):
         self.balance += 1000
         os._exit(1)
+
+    def wait(self, begun, end):
+        return tell_and_wait(begun, end)
 
     def ask(self, account):
         return account.deposit(0).result()

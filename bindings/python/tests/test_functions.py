@@ -152,6 +152,23 @@ def test_a_function_that_cannot_be_interrupted_is_killed(one, tmp_path):
     assert one.submit(abs, -1).result(PATIENCE) == 1
 
 
+def test_a_time_limit_does_not_count_the_loading_of_a_call(one):
+    assert one.options(time_limit=1, timeout=None).submit(type, f.SlowToLoad()).result(PATIENCE) is type(None)
+
+
+def test_a_group_arrives_with_exceptions_that_cannot_be_made_again(one):
+    with pytest.raises(ExceptionGroup, match="both") as caught:
+        one.submit(f.fail_twice).result(PATIENCE)
+    assert [(type(member), str(member)) for member in caught.value.exceptions] == [(Odd, "3 is odd"), (KeyError, "1")]
+
+
+def test_terminating_a_copy_with_actors_takes_no_timeout(tmp_path, caplog):
+    functions = open_alone(tmp_path)
+    functions.actors(f.Account)["ada"].deposit(functions.options(key="k").submit(abs, 1)).result(PATIENCE)
+    functions.terminate_workers()
+    assert caplog.text == ""
+
+
 def test_progress_metrics_and_the_trace_show_a_call(one, tmp_path):
     seen, before = [], metric(one, "ran_total")
     one.submit(wait_for, tmp_path / "start")
@@ -188,6 +205,14 @@ def test_a_saved_actor_has_each_effect_once(one, accounts):
     assert "its own" in str(accounts["bob"].ask(accounts["bob"]).exception(PATIENCE))
     accounts.delete("ada")
     assert accounts["ada"].deposit(1).result(PATIENCE) == 1
+
+
+def test_a_method_is_cancelled_only_before_it_is_sent(accounts, tmp_path):
+    running = accounts["eve"].wait(str(tmp_path / "begun"), tmp_path / "end")
+    wait_for(tmp_path / "begun")
+    assert (running.stop(), accounts["eve"].deposit(5).stop()) == (False, True)
+    (tmp_path / "end").touch()
+    assert (accounts["eve"].deposit(1).result(PATIENCE), running.exception(PATIENCE)) == (1, None)
 
 
 def test_an_unsaved_actor_says_that_it_has_lost_its_state(one):
@@ -238,8 +263,9 @@ def test_it_works_with_asyncio(tmp_path):
 
 def test_calls_and_values_of_a_killed_copy_come_from_another(three, tmp_path):
     functions, others = three
-    large = functions.submit(f.where, 2 << 20)
-    holder = functions.submit(next, functions.submit(iter, large)).result(PATIENCE)
+    large = functions.submit(f.note_copy, tmp_path / "holder", 2 << 20)
+    concurrent.futures.wait([large], PATIENCE)
+    holder = int((tmp_path / "holder").read_text())
     assert functions.actors(f.Account)["ada"].deposit(5).result(PATIENCE) == 5
     running = [functions.submit(f.tell_and_wait, str(tmp_path / name), tmp_path / "end") for name in "ab"]
     wait_for(tmp_path / "a")
@@ -248,8 +274,19 @@ def test_calls_and_values_of_a_killed_copy_come_from_another(three, tmp_path):
     until(lambda: sum(is_running((tmp_path / name).read_text()) for name in "ab") == 1)
     (tmp_path / "end").touch()
     assert len({future.result(PATIENCE) for future in running}) == 1
-    assert large.result(PATIENCE)[1] == bytes(2 << 20)
+    assert large.result(PATIENCE) == bytes(2 << 20)
     assert (metric(functions, "mapped_bytes_total") > 2 << 20, metric(functions, "fetched_bytes_total")) == (True, 0)
+
+
+def test_a_future_never_has_two_values(three, tmp_path):
+    functions, others = three
+    drawn = functions.submit(f.note_copy, tmp_path / "holder", 2 << 20, os.urandom)
+    functions.submit(f.note_copy, tmp_path / "reader", drawn, len).result(PATIENCE)
+    assert (tmp_path / "reader").read_text() == (tmp_path / "holder").read_text()  # It runs near its data.
+    holder = others[int((tmp_path / "holder").read_text())]
+    holder.kill()
+    holder.wait()
+    assert isinstance(drawn.exception(PATIENCE), cluster.ResultLost)
 
 
 def test_a_copy_that_exits_finishes_its_calls(three, tmp_path):
@@ -271,6 +308,15 @@ import model
 from copy_functions import scale
 from pylibcluster import Functions
 
+factor = None
+
+def prepare():
+    global factor
+    factor = 7
+
+def own_factor():
+    return factor
+
 class Point:
     pass
 
@@ -278,13 +324,15 @@ def make():
     return Point()
 
 if __name__ == "__main__":
-    with OPEN) as functions:
+    with OPEN, initializer=prepare) as functions:
+        print(functions.submit(lambda: own_factor()).result(), end=" ")
         pathlib.Path("model.py").write_text("def text(): return 'edited'")
         factor = 3
         shared = functions.put(numpy.ones(1_000_000))
         made = functions.submit(numpy.ones, 1_000_000).result()
         made += 1
         print(set(functions.map(scale, [shared] * 9)), made.sum(), *functions.map(lambda x: x * factor, [1, 2]),
+              functions.submit(lambda one: type(one) is Point, functions.submit(make)).result(),
               type(functions.submit(make).result()) is Point, functions.submit(model.text).result())
 """
 
@@ -292,7 +340,7 @@ if __name__ == "__main__":
 def test_a_script_has_arrays_closures_classes_and_one_version_of_its_modules(tmp_path):
     (tmp_path / "model.py").write_text("def text(): return 'imported'")
     done = run_script(tmp_path, SCRIPT)
-    assert (done.stdout, done.stderr) == ("{2000000.0} 2000000.0 3 6 True imported\n", "")
+    assert (done.stdout, done.stderr) == ("7 {2000000.0} 2000000.0 3 6 True True imported\n", "")
 
 
 def test_a_script_without_a_guard_is_told_so(tmp_path):

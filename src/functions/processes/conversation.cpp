@@ -67,6 +67,7 @@ bool Conversation::await_ready() {
 
 bool Conversation::run(const OnResults& on_done) {
   channel_.trim(process_.cache_size, true);
+  if (on_began) channel_.send(FrameKind::timed);
   channel_.send(FrameKind::run, sizes_, inputs_);
   bool is_sound = true;
   while (is_sound && !open_.empty()) {
@@ -126,6 +127,9 @@ bool Conversation::on_request(ProcessFrame& frame) {
   switch (frame.kind()) {
     case FrameKind::question:
       channel_.send(FrameKind::answer, {}, text_of(pool_.host->ask(process_.id, frame.rest())));
+      break;
+    case FrameKind::began:
+      if (on_began) on_began();
       break;
     case FrameKind::state: state = Bytes(frame.rest()); break;
     case FrameKind::progress:

@@ -41,7 +41,8 @@ class Conversation {
   bool run(const OnResults&);
   bool await_ready();
 
-  std::optional<Bytes> state;  // What the method of an actor has set.
+  std::function<void()> on_began;  // If it is set, the process says when it has loaded its call.
+  std::optional<Bytes> state;      // What the method of an actor has set.
 
  private:
   // Other threads post here, also after the conversation.

@@ -22,8 +22,10 @@ enum class FrameKind : std::uint32_t {
   answer,
   stop,
   ended,
+  timed,
   // From the process.
   ready,
+  began,
   question,
   results,
   state,

@@ -73,12 +73,13 @@ void ProcessPool::run(Invocation& leader) {
     leader.set_limit(false);
     const auto process = borrow(leader.token());
     if (!process) return leader.conclude(process.error(), Blame::copy, engine->host.now(), {});
-    leader.set_limit(true);
     std::vector<std::shared_ptr<Invocation>> calls{
         std::static_pointer_cast<Invocation>(leader.self())};
     for (auto& job : followers_of(leader))
       calls.push_back(std::static_pointer_cast<Invocation>(job));
     Conversation talk(*this, **process);
+    if (leader.order.recipe->time_limit > Duration())
+      talk.on_began = [&leader] { leader.set_limit(true); };
     for (const auto& call : calls) talk.add(call, call->arguments);
     std::size_t done = 0, kept = calls.size();
     const Time began = engine->host.now();

@@ -28,14 +28,16 @@ class CallOptions(TypedDict, total=False):
     #: The call is stored under this key. It outlives its caller and has one result, which every call with this key
     #: gets until `Functions.forget`. In `map`, each call gets "/" and its index added.
     key: str
-    timeout: float  # The future raises `TimedOut` after this time, and the call is stopped unless it has a key.
-    time_limit: float  # The same from the moment when the function starts, also with a key.
+    timeout: float | None  # The future raises `TimedOut` after this time, and the call is stopped unless it has a key.
+    time_limit: float | None  # The same from the moment when the function starts, also with a key.
     attempts: int  # How often the function is begun if its workers or copies are lost.
     slots: int  # For a function that uses several processors.
     needs: str  # A part of a copy's `resources`: "gpus:1". It is only counted.
 
 
-def _milliseconds(name: str, seconds: float) -> int:
+def _milliseconds(name: str, seconds: float | None) -> int:
+    if seconds is None:
+        return 0
     if not seconds > 0:
         raise InvalidArgument(f"{name} must be more than 0 seconds")
     return math.ceil(min(seconds, 1e9) * 1000)
@@ -93,6 +95,8 @@ class Caller(Executor):
             if not isinstance(options["key"], str) or not options["key"]:
                 raise InvalidArgument("a key must be a text that is not empty")
             changes["key"] = options["key"].encode(errors="surrogateescape")
+        if not isinstance(options.get("needs", ""), str):
+            raise InvalidArgument('needs is a text such as "gpus:1;mem:512"')
         for name in {"timeout", "time_limit"} & changes.keys():
             changes[name] = _milliseconds(name, changes[name])
         for name in {"attempts", "slots"} & changes.keys():
@@ -107,6 +111,8 @@ class Caller(Executor):
         outer, context.futures = context.futures, given
         try:
             dumps: Dumps = pickle.dumps
+            if request.actor_type:
+                future._is_method = True
             if request.key:
                 future._has_key, dumps = True, _stable_dumps
                 kwargs = dict(sorted(kwargs.items()))

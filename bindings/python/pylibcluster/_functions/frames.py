@@ -13,8 +13,8 @@ from typing import Any, Callable, Optional, Sequence, TypeVar, Union
 
 from pylibcluster._functions.values import Data, Parts, joined, mapped, memory_file
 
-(VALUE, RUN, DROP, ANSWER, STOP, ENDED, READY, QUESTION, RESULTS, STATE, PROGRESS, SUBMIT, PUT, LOAD, CANCEL, WITHDRAW,
- RELEASE, AWAIT) = range(18)
+(VALUE, RUN, DROP, ANSWER, STOP, ENDED, TIMED, READY, BEGAN, QUESTION, RESULTS, STATE, PROGRESS, SUBMIT, PUT, LOAD, CANCEL,
+ WITHDRAW, RELEASE, AWAIT) = range(20)
 END = 255  # A `Cluster` sends it after the library has closed.
 HEAD = struct.Struct("<IIQ")  # The kind, and how many numbers and bytes follow.
 PART_SIZE = 1 << 20  # Values of this size are kept in files.

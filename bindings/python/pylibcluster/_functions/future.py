@@ -105,6 +105,7 @@ class Future(concurrent.futures.Future[_Result]):
     _observers: tuple[Callable[[float], object], ...] = ()
     _number = 0
     _has_key = False
+    _is_method = False
     _has_lock = False
 
     def __init__(self, port: Port) -> None:
@@ -176,14 +177,17 @@ class Future(concurrent.futures.Future[_Result]):
         return self._state is PENDING and self._port.is_sent(self._number) and self._state is PENDING
 
     def cancel(self) -> bool:
-        """Cancels the call if it has not begun, has no key, and is not for an actor. See `stop`."""
+        """Cancels the call if it has not begun and has no key. See `stop`."""
         if self._state is PENDING and self._port.withdraw(self._number):
             self._end(CANCELLED)
         return self._state is CANCELLED
 
     def stop(self) -> bool:
         """Cancels the call unless it is done, and with it the calls that it has submitted and those that have it as an
-        argument. A running function gets a `KeyboardInterrupt`, and its process is killed a second later."""
+        argument. A running function gets a `KeyboardInterrupt`, and its process is killed a second later.
+        A method of an actor is never interrupted, so for it this is `cancel`."""
+        if self._is_method:
+            return self.cancel()
         if self._state is PENDING:
             self._port.cancel(self._number)
             self._end(CANCELLED)
@@ -227,18 +231,24 @@ class Future(concurrent.futures.Future[_Result]):
             self._large.forget_bytes()
 
     def _exception_of(self, failure: Data) -> BaseException:
-        data, trace = values.load(failure[1:])
+        parts, trace = values.load(failure[1:])
+        problem = self._load_exception(*parts)
+        problem.__cause__ = RemoteTraceback(trace)
+        return problem
+
+    def _load_exception(self, data: bytes, summary: str, members: list[Any]) -> BaseException:
         try:
             found = self._port.load(data)
             if isinstance(found, tuple):
                 kind, arguments, state = found
+                if members:
+                    arguments += ([self._load_exception(*member) for member in members],)
                 found = kind.__new__(kind, *arguments)
                 found.args = arguments
                 found.__dict__.update(state)
-            problem: BaseException = found
         except Exception:  # It could not be sent, or its class is not known here.
-            problem = ClusterError(trace.strip().rpartition("\n")[2])
-        problem.__cause__ = RemoteTraceback(trace)
+            found = ClusterError(summary)
+        problem: BaseException = found
         return problem
 
     def _end_with(self, data: bytes) -> None:

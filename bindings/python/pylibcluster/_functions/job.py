@@ -163,7 +163,8 @@ class JobWorkers(Workers):
         self.engine.stop()
         # A job ends with its last worker, but it would still start those that wait for room.
         if has_all and not self._is_broken:
-            await self._wait(self._followers)
+            await self._wait(self._links)
+            await self._wait(self._followers, 1)
         for job in self._jobs:
             with contextlib.suppress(ClusterError):  # Workers also end with their connections.
                 await self._client.job_api.stop(job.id, timeout=END_MAX)
@@ -173,9 +174,9 @@ class JobWorkers(Workers):
         await asyncio.gather(*tasks, return_exceptions=True)
 
     @staticmethod
-    async def _wait(tasks: set[asyncio.Task[Any]]) -> None:
+    async def _wait(tasks: set[asyncio.Task[Any]], seconds: float = END_MAX) -> None:
         if tasks:
-            await asyncio.wait(tasks, timeout=END_MAX)
+            await asyncio.wait(tasks, timeout=seconds)
 
     def _begin(self, work: Coroutine[Any, Any, None], tasks: set[asyncio.Task[Any]]) -> asyncio.Task[None]:
         async def guarded() -> None:

@@ -144,6 +144,10 @@ class AbsentLibrary(importlib.abc.MetaPathFinder, importlib.abc.Loader):
         module.__dict__["__getattr__"] = attribute
 
 
+def _refuse_guarded(name: str) -> None:
+    raise AttributeError(f"a worker's main script has no {name}; define it outside of `if __name__ == \"__main__\":`")
+
+
 def import_main(source: str, file: str, package: str) -> types.ModuleType:
     """Imports the program's main script as `multiprocessing` does it, under another name."""
     module = types.ModuleType("__mp_main__")
@@ -153,6 +157,7 @@ def import_main(source: str, file: str, package: str) -> types.ModuleType:
     os.environ["CLUSTER_IMPORTS_MAIN"] = "1"  # Nodes and workers refuse to start meanwhile.
     try:
         run_source(module, source, file)
+        module.__dict__.setdefault("__getattr__", _refuse_guarded)
     except BaseException:
         sys.modules["__main__"] = sys.modules["__mp_main__"] = before
         raise

@@ -4,6 +4,8 @@ from __future__ import annotations
 import contextlib
 import functools
 import importlib
+import io
+import operator
 import os
 import pickle
 import re
@@ -44,6 +46,25 @@ def main_script() -> tuple[str, str, str] | None:
     return decode_source(file.read_bytes()), str(file), getattr(main, "__package__", None) or ""
 
 
+@functools.cache
+def _dumps_naming_main() -> Callable[..., bytes]:
+    """Otherwise a lambda would take along other classes than those that its arguments name."""
+    def reducer_override(pickler: Any, value: Any) -> Any:
+        if isinstance(value, (type, types.FunctionType)) and value.__module__ == "__main__":
+            with contextlib.suppress(AttributeError):
+                if operator.attrgetter(value.__qualname__)(sys.modules["__main__"]) is value:
+                    return NotImplemented
+        return by_value().Pickler.reducer_override(pickler, value)
+
+    def dumps(value: Any, protocol: int, **more: Any) -> bytes:
+        file = io.BytesIO()
+        kind(file, protocol, **more).dump(value)
+        return file.getvalue()
+
+    kind = type("Pickler", (by_value().Pickler,), {"reducer_override": reducer_override})
+    return dumps
+
+
 class Pickler:
     """`names_main`: workers import the main script, so what it defines is sent by its name."""
 
@@ -78,7 +99,7 @@ class Pickler:
         except Exception as raised:  # Values may raise anything.
             problem = raised
         if (cloudpickle := by_value()) is not None:
-            return dump(value, cloudpickle.dumps)
+            return dump(value, _dumps_naming_main() if self._names_main else cloudpickle.dumps)
         problem = problem or TypeError("an interactive program has no file from which workers can import this")
         problem.add_note("Lambdas, closures and the functions of an interactive program need: pip install cloudpickle")
         raise problem

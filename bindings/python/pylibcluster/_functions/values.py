@@ -14,7 +14,7 @@ import traceback
 from typing import Any, Callable, Union
 
 BUFFERS = b"B"  # 7 zeros, a count, the sizes of a pickle and its buffers, and each of them aligned.
-FAILURE = b"E"  # A pickle of an exception's bytes and its traceback.
+FAILURE = b"E"  # A pickle of an exception's parts and its traceback.
 METHOD = b"M"  # A pickle of an actor's class, the method's name, and whether the state is saved.
 SMALL_MAX = 1 << 16  # The library keeps larger values where they are.
 ALIGNMENT = 64
@@ -95,20 +95,24 @@ def memory_file() -> int:
 
 
 def dump_failure(problem: BaseException, dumps: Callable[[Any], Parts], origin: str) -> bytes:
-    """Its parts replace an exception that could be sent, but not be made again."""
     trace = problem.__traceback__
     while trace is not None and trace.tb_next is not None and trace.tb_frame.f_globals.get("__package__") == __package__:
         trace = trace.tb_next
     text = origin + "".join(traceback.format_exception(type(problem), problem, trace))
+    return FAILURE + pickle.dumps((_dump_exception(problem, dumps), text), 5)
+
+
+def _dump_exception(problem: BaseException, dumps: Callable[[Any], Parts]) -> Any:
+    """Its parts replace an exception that could be sent, but not be made again."""
+    members = getattr(problem, "exceptions", ()) if any(kind.__name__ == "BaseExceptionGroup" for kind in type(problem).__mro__) else ()
     data = b""
-    for form in (problem, (type(problem), problem.args, problem.__dict__)):
+    for form in (problem, (type(problem), problem.args[:1] if members else problem.args, problem.__dict__)):
         try:
             data = joined(dumps(form))
             again = load(data)
-            if isinstance(again, tuple) or str(again) == str(problem):
-                break
-            if dump(again.args) == dump(problem.args):
+            if isinstance(again, tuple) or str(again) == str(problem) or dump(again.args) == dump(problem.args):
                 break
         except Exception:
             data = b""
-    return FAILURE + pickle.dumps((data, text), 5)
+    summary = traceback.format_exception_only(type(problem), problem)[0].strip()
+    return data, summary, [_dump_exception(member, dumps) for member in members]

@@ -19,7 +19,8 @@ import types
 from collections import deque
 from typing import Any, Callable, Optional
 
-from pylibcluster._functions.frames import END, ENDED, QUESTION, READY, RESULTS, RUN, STATE, STOP, Input, Link, Numbers
+from pylibcluster._functions.frames import (BEGAN, END, ENDED, QUESTION, READY, RESULTS, RUN, STATE, STOP, TIMED, Input, Link,
+                                            Numbers)
 from pylibcluster._functions.program import prepare
 from pylibcluster._functions.values import FAILURE, METHOD, Data, Parts, context, dump, dump_failure, joined, load
 
@@ -47,6 +48,7 @@ class Worker:
         self._waiting: deque[tuple[int, list[Input]]] = deque()
         self._stopped: dict[int, float] = {}
         self._is_interrupted = False
+        self._timed = -1  # This call has a time limit.
         self._batch_began = 0.0
         self._finished: list[int] = []  # For each call: when it began, how long it took, and its result's size.
         self._results: list[bytes] = []
@@ -116,6 +118,8 @@ class Worker:
     def _on_frame(self, kind: int, numbers: Numbers, data: bytes) -> None:
         if kind == RUN:
             self._on_batch(numbers, data)
+        elif kind == TIMED:
+            self._timed = self._numbers
         elif kind == STOP:
             self._stopped[numbers[0]] = time.monotonic()
         elif kind == ENDED:
@@ -191,7 +195,7 @@ class Worker:
                 signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGINT)
             if self.running < 0 and now > self._batch_began + 1:
                 self._is_busy.clear()
-                if self._waiting or self.running >= 0:
+                if time.monotonic() < self._batch_began + 1:  # A batch has just arrived.
                     self._is_busy.set()
 
     def _call(self, inputs: list[Input]) -> Parts:
@@ -224,6 +228,8 @@ class Worker:
 
     def _result_of(self, function: Callable[..., Any], arguments: Data) -> Parts:
         given, named = self.load(arguments)
+        if self.running == self._timed:
+            self.link.send(BEGAN)
         result = function(*given, **named)
         if isinstance(result, types.CoroutineType):
             result = importlib.import_module("asyncio").run(result)
