@@ -6,7 +6,7 @@ target_include_directories(cluster_c PUBLIC
   $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
   $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 target_include_directories(cluster_c PRIVATE ${PROJECT_SOURCE_DIR})
-target_link_libraries(cluster_c PRIVATE cluster_gateway_base cluster_node cluster_functions cluster_executor cluster_net cluster_testing)
+target_link_libraries(cluster_c PRIVATE cluster_gateway_base cluster_node cluster_foreign_functions cluster_executor cluster_net cluster_testing)
 target_link_directories(cluster_c INTERFACE $<INSTALL_INTERFACE:${CMAKE_INSTALL_LIBEXECDIR}/cluster>)  # As for agents.
 target_link_options(cluster_c PRIVATE
   -Wl,--version-script=${CMAKE_CURRENT_SOURCE_DIR}/cluster.map -Wl,--exclude-libs,ALL)

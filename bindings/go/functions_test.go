@@ -194,9 +194,13 @@ func TestFunctionsPassErrorsAndPanicsOn(t *testing.T) {
 	t.Parallel()
 	ctx, all := patient(t), openFunctions(t, -1, 1)
 	fail := defineOn(t, all, "fail", func(_ context.Context, n int) (int, error) {
+		if n < 0 {
+			runtime.Goexit()
+		}
 		return 0, []error{errors.New("plain"), fmt.Errorf("taken: %w", ErrConflict)}[n]
 	})
 
+	expectFailure(t, fail.Submit(ctx, -1), ErrFailed, "Goexit")
 	expectFailure(t, fail.Submit(ctx, 0), ErrFailed, "plain")
 	expectFailure(t, fail.Submit(ctx, 1), ErrConflict, "taken")
 	expectFailure(t, fail.Submit(ctx, 2), ErrFailed, "panic: runtime error")

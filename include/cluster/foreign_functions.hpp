@@ -1,6 +1,6 @@
 // `Functions` for the bindings of other languages: functions have names instead of types, values
 // and the states of actors are bytes, and calls may run in worker processes. cluster/c.h is built
-// on it, and programs in C++ do not need it.
+// on it, and programs in C++ do not need it. Link cluster::foreign_functions.
 //
 // Threads: every method may be called from any thread.
 #pragma once

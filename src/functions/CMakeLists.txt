@@ -1,1 +1,2 @@
+add_subdirectory(foreign)
 cluster_layer(functions LINK cluster_work PRIVATE cluster_net cluster_base_files cluster_scheduler)

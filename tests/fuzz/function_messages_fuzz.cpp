@@ -1,4 +1,4 @@
-// link: cluster::functions
+// link: cluster::foreign_functions
 // Reads arbitrary bytes as the messages of a link, the frames of a worker, a batch for an actor,
 // and stored rows. What is accepted stays the same if it is sent again.
 #include <cstddef>
@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "base/check.hpp"
+#include "functions/foreign/frames.hpp"
 #include "functions/history.hpp"
-#include "functions/processes/frames.hpp"
 #include "functions/rows.hpp"
 
 namespace {

@@ -289,6 +289,16 @@ def test_a_future_never_has_two_values(three, tmp_path):
     assert isinstance(drawn.exception(PATIENCE), cluster.ResultLost)
 
 
+def test_a_random_step_that_nobody_has_seen_is_computed_again(three, tmp_path):
+    functions, others = three
+    copied = functions.submit(f.note_copy, tmp_path / "holder", functions.submit(os.urandom, 2 << 20))
+    concurrent.futures.wait([copied], PATIENCE)
+    holder = others[int((tmp_path / "holder").read_text())]
+    holder.kill()
+    holder.wait()
+    assert (len(copied.result(PATIENCE)), metric(functions, "recomputed_total")) == (2 << 20, 2)
+
+
 def test_a_copy_that_exits_finishes_its_calls(three, tmp_path):
     functions, others = three
     running = [functions.submit(f.tell_and_wait, str(tmp_path / name), tmp_path / "end") for name in "ab"]

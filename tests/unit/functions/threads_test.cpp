@@ -107,6 +107,31 @@ TEST_CASE("values beyond the memory go to files that have no names", "[functions
     CHECK_FALSE(entry.path().filename().string().starts_with("value-"));
 }
 
+TEST_CASE("a copy on this machine maps a value in memory, and streams one that has spilled",
+          "[functions][threads]") {
+  Real real(3, {.slots = 1, .memory_max = 2 << 20});
+  const auto in_memory = real->put(samples(1)), spilled = real->put(samples(2));
+  const Functions &first = *real.copies[1]->functions, &second = *real.copies[2]->functions;
+  const auto far = [](std::span<const double> all) { return mean(all); };
+
+  CHECK(real->submit(first.define("first", far).value(), in_memory).get().value() == 1);
+  CHECK(real->submit(second.define("second", far).value(), spilled).get().value() == 2);
+
+  CHECK(std::pair(first.counts().mapped_bytes, first.counts().fetched_bytes) ==
+        std::pair(1'600'008UL, 0UL));
+  CHECK(std::pair(second.counts().mapped_bytes, second.counts().fetched_bytes) ==
+        std::pair(0UL, 1'600'008UL));
+  CHECK(second.counts().spilled_bytes == 0);
+}
+
+TEST_CASE("no call of a burst stays behind in a batch", "[functions][threads]") {
+  Real real(1);
+  for (int burst = 0; burst < 2000; ++burst) {
+    const auto sums = real->map(successor, std::views::iota(0, 1 + burst % 32));
+    REQUIRE(get_all(sums).value().back() == 1 + burst % 32);
+  }
+}
+
 TEST_CASE("calls avoid a copy that cannot spill", "[functions][threads]") {
   Real real(2, {.slots = 2, .memory_max = 0});
   real.copies[1]->functions->define("far", [] {}).value();

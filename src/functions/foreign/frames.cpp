@@ -1,4 +1,4 @@
-#include "functions/processes/frames.hpp"
+#include "functions/foreign/frames.hpp"
 
 #include <cstring>
 #include <utility>

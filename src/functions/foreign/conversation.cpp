@@ -1,4 +1,4 @@
-#include "functions/processes/conversation.hpp"
+#include "functions/foreign/conversation.hpp"
 
 #include <algorithm>
 #include <chrono>

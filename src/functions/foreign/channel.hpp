@@ -13,7 +13,7 @@
 
 #include "base/files/owned_file.hpp"
 #include "functions/engine.hpp"
-#include "functions/processes/frames.hpp"
+#include "functions/foreign/frames.hpp"
 
 namespace cluster::functions {
 

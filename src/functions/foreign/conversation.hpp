@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "functions/processes/process_pool.hpp"
+#include "functions/foreign/process_pool.hpp"
 #include "runtime/inbox.hpp"
 
 namespace cluster::functions {

@@ -14,9 +14,9 @@
 #include <string>
 #include <vector>
 
-#include "functions/foreign_names.hpp"
+#include "functions/foreign/channel.hpp"
+#include "functions/foreign/names.hpp"
 #include "functions/mean_times.hpp"
-#include "functions/processes/channel.hpp"
 #include "functions/worker.hpp"
 
 namespace cluster::functions {

@@ -1,4 +1,4 @@
-#include "functions/processes/channel.hpp"
+#include "functions/foreign/channel.hpp"
 
 #include <poll.h>
 #include <sys/eventfd.h>

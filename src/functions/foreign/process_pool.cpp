@@ -1,11 +1,11 @@
-#include "functions/processes/process_pool.hpp"
+#include "functions/foreign/process_pool.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <span>
 #include <utility>
 
-#include "functions/processes/conversation.hpp"
+#include "functions/foreign/conversation.hpp"
 #include "runtime/net/threads/thread.hpp"
 
 namespace cluster::functions {

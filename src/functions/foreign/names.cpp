@@ -1,4 +1,4 @@
-#include "functions/foreign_names.hpp"
+#include "functions/foreign/names.hpp"
 
 #include <utility>
 

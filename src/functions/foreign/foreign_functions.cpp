@@ -3,7 +3,7 @@
 #include <mutex>
 #include <utility>
 
-#include "functions/processes/process_pool.hpp"
+#include "functions/foreign/process_pool.hpp"
 #include "functions/submission.hpp"
 
 namespace cluster {

@@ -1,0 +1,1 @@
+cluster_layer(foreign_functions LINK cluster_functions PRIVATE cluster_net cluster_base_files)
