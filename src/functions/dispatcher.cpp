@@ -139,7 +139,8 @@ void Dispatcher::send(OwnCall& call, LinkId link) {
   ++call.group->second.sent[link];
   call.link = link;
   call.was_reclaimed = false;
-  parts_.mesh.send(link, Run{order.number, order.rank, !order.future, order.subject, order.recipe});
+  parts_.mesh.send(link, Run{order.number, order.rank, !order.future, order.subject, order.recipe,
+                             order.checksum});
 }
 
 void Dispatcher::steal() {

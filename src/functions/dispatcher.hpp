@@ -32,7 +32,8 @@ class Dispatcher {
     Completer future{};  // None: `OwnedValues` has lost the result.
     // For a keyed call: its owner counts the attempts, and this names the call to itself.
     std::uint64_t subject = 0;
-    bool is_patient = false;  // It waits without limit for a copy that can run it.
+    bool is_patient = false;                  // It waits without limit for a copy that can run it.
+    std::optional<std::uint32_t> checksum{};  // See `Run`.
   };
 
   explicit Dispatcher(Parts& parts) : parts_(parts) {}

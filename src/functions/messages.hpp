@@ -116,7 +116,8 @@ struct Run {
   bool keeps_result = false;  // Even if it is small.
   std::uint64_t subject = 0;  // See `FutureState`.
   RecipeRef recipe{};
-  CLUSTER_FIELDS(number, rank, keeps_result, subject, recipe)
+  std::optional<std::uint32_t> checksum{};  // The result must be that of an earlier run.
+  CLUSTER_FIELDS(number, rank, keeps_result, subject, recipe, checksum)
 };
 struct Cancel {
   CallNumber number = 0;

@@ -187,7 +187,11 @@ void OwnedValues::answer(CallNumber number, Value& value, LinkId asker) {
   } else {
     if (std::exchange(value.is_recomputing, true)) return;
     ++parts_.engine.counts.recomputed;
-    return parts_.dispatcher.begin({number, parts_.engine.new_family(), value.recipe});
+    return parts_.dispatcher.begin(
+        {.number = number,
+         .rank = parts_.engine.new_family(),
+         .recipe = value.recipe,
+         .checksum = may_differ(value) ? std::nullopt : std::optional(value.checksum)});
   }
   parts_.mesh.send(asker, std::move(located));
 }
@@ -207,10 +211,6 @@ void OwnedValues::on_recomputed(CallNumber number, std::uint64_t size, std::uint
   const auto found = values_.find(number);
   if (found == values_.end()) return parts_.mesh.send(holder, Free{number});
   Value& value = found->second;
-  if ((size != value.size || checksum != value.checksum) && !may_differ(value)) {
-    parts_.mesh.send(holder, Free{number});
-    return fail(number, "its function now returns other bytes than those that were already used");
-  }
   value.is_recomputing = false;
   value.size = size;
   value.checksum = checksum;

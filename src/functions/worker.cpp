@@ -91,10 +91,15 @@ class Worker::Running final : public Invocation {
       result = stored ? Result<Payload>(Payload{.large = *stored}) : stored.error();
       blame = Blame::copy;
     }
+    if (result && result->large && order.recipe->attempts_max > 1 && engine->registry)
+      done.checksum = crc32c(result->view());
+    if (result && order.checksum && *order.checksum != done.checksum) {
+      result =
+          Error{Errc::result_lost, "its function now returns other bytes than were already used"};
+      blame = Blame::function;
+    }
     if (result) {
       kept = std::move(result->large);
-      if (kept && order.recipe->attempts_max > 1 && engine->registry)
-        done.checksum = crc32c(kept->view());
       done.ending.data = std::move(result->small);
     } else {
       done.blame = blame;

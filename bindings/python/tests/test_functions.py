@@ -215,6 +215,13 @@ def test_a_method_is_cancelled_only_before_it_is_sent(accounts, tmp_path):
     assert (accounts["eve"].deposit(1).result(PATIENCE), running.exception(PATIENCE)) == (1, None)
 
 
+def test_a_method_beyond_its_time_limit_has_no_effect(one, tmp_path):
+    account = one.actors(f.Account, name="limited", time_limit=1)["ada"]
+    account.deposit(1)
+    assert "time limit" in str(account.wait(str(tmp_path / "begun"), tmp_path / "never").exception(PATIENCE))
+    assert account.deposit(1).result(PATIENCE) == 2
+
+
 def test_an_unsaved_actor_says_that_it_has_lost_its_state(one):
     account = one.actors(f.Account, name="unsaved", saved=False)["ada"]
     assert [account.deposit(2) for _ in range(3)][2].result(PATIENCE) == 6
@@ -286,6 +293,7 @@ def test_a_future_never_has_two_values(three, tmp_path):
     holder = others[int((tmp_path / "holder").read_text())]
     holder.kill()
     holder.wait()
+    assert isinstance(functions.submit(len, drawn).exception(PATIENCE), cluster.ResultLost)
     assert isinstance(drawn.exception(PATIENCE), cluster.ResultLost)
 
 

@@ -38,8 +38,8 @@ class CallOptions(TypedDict, total=False):
 def _milliseconds(name: str, seconds: float | None) -> int:
     if seconds is None:
         return 0
-    if not seconds > 0:
-        raise InvalidArgument(f"{name} must be more than 0 seconds")
+    if not isinstance(seconds, (int, float)) or not seconds > 0:
+        raise InvalidArgument(f"{name} must be a number of seconds above 0, or None")
     return math.ceil(min(seconds, 1e9) * 1000)
 
 
@@ -193,12 +193,13 @@ class _Mapping(Executor):
 class Actors(Generic[_Actor]):
     """The actors of one class: `actors["ada"].deposit(100)` returns a `Future`. It can be an argument of calls."""
 
-    def __init__(self, caller: Caller | None, kind: type[_Actor], name: str, is_saved: bool) -> None:
+    def __init__(self, caller: Caller | None, kind: type[_Actor], name: str, is_saved: bool, time_limit: float | None) -> None:
+        self._time_limit = _milliseconds("time_limit", time_limit) / 1000
         self._caller, self._kind, self._name, self._is_saved = caller, kind, name, is_saved
         self._methods: dict[str | None, _Prepared] = {}
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return Actors, (None, self._kind, self._name, self._is_saved)
+        return Actors, (None, self._kind, self._name, self._is_saved, self._time_limit or None)
 
     def __getitem__(self, name: str) -> Actor:
         if not isinstance(name, str):
@@ -206,13 +207,14 @@ class Actors(Generic[_Actor]):
         return Actor(self, name)
 
     def delete(self, name: str) -> Future[None]:
-        """Drops an actor's state, and ends the process of an unsaved one. A later call finds it new."""
+        """After its earlier calls, drops an actor's state and ends the process of an unsaved one."""
         return self._call(name, None, (), {})
 
     def _call(self, actor: str, method: str | None, args: tuple[Any, ...], kwargs: dict[str, Any]) -> Future[Any]:
         caller = self._caller or importlib.import_module("pylibcluster._functions.nested").current_call()
         if method not in self._methods:
-            self._methods[method] = _Prepared(METHOD + joined(caller._open()[1].value((self._kind, method, self._is_saved))))
+            named = caller._open()[1].value((self._kind, method, self._is_saved, self._time_limit))
+            self._methods[method] = _Prepared(METHOD + joined(named))
         request = Request("", actor_type=self._name, actor=actor.encode(errors="surrogateescape"))
         return caller._submit(request, self._methods[method], args, kwargs)
 

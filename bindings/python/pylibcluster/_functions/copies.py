@@ -122,25 +122,28 @@ class Functions(PoolExecutor, Part):
                           options.get("progress", False))
         work.on_closed = self._pool.begin_to_close
 
-    def actors(self, kind: type[_Actor], *, name: str | None = None, saved: bool = True, count: int = 64) -> Actors[_Actor]:
+    def actors(self, kind: type[_Actor], *, name: str | None = None, saved: bool = True, count: int = 64,
+               time_limit: float | None = None) -> Actors[_Actor]:
         """Offers to host actors of a class, and returns them by name. Every copy must call it. An actor begins as
         `kind()`, and its methods run one at a time.
 
         Its pickle, of up to 512 KiB, is saved before a call is answered, so a call with a result has had exactly one
         effect on it. An actor that is not `saved` lives in a process of its own, and begins anew if that is lost.
-        `name` is the class' name by default, and `count` is the number of shards.
+        `name` is the class' name by default, and `count` is the number of shards. A method that runs for more than
+        `time_limit` seconds loses its process, and raises `WorkerFailed`.
         """
         if not isinstance(kind, type):
             raise TypeError("actors() takes a class")
         engine, _ = self._open()
         name = kind.__name__ if name is None else name
+        actors = Actors(self, kind, name, saved, time_limit)
         kept = Arguments()
         given = kept.struct("cluster_actor_type")
         given.name, given.types = kept.chars(name), kept.chars(TYPES.decode())
         given.count, given.is_unsaved = count if 0 < count < 2**32 else 2**32 - 1, not saved
         with engine.handle() as handle:
             check(lib.cluster_functions_open_actors(handle, given))
-        return Actors(self, kind, name, saved)
+        return actors
 
     def forget(self, prefix: str) -> Future[int]:
         """Deletes the results of the keys that begin with this prefix, and yields their number."""

@@ -123,7 +123,7 @@ class Engine:
                     raise self.refusal()
                 rows: list[tuple[Any, ...]] = []
                 for one in inputs:
-                    if type(one) is bytes:
+                    if isinstance(one, bytes):
                         rows.append(((ffi.from_buffer(one), len(one)),))
                     else:
                         rows += _rows_of(one)

@@ -15,7 +15,7 @@ from typing import Any, Callable, Union
 
 BUFFERS = b"B"  # 7 zeros, a count, the sizes of a pickle and its buffers, and each of them aligned.
 FAILURE = b"E"  # A pickle of an exception's parts and its traceback.
-METHOD = b"M"  # A pickle of an actor's class, the method's name, and whether the state is saved.
+METHOD = b"M"  # A pickle of an actor's class, the method's name, whether the state is saved, and a time limit.
 SMALL_MAX = 1 << 16  # The library keeps larger values where they are.
 ALIGNMENT = 64
 

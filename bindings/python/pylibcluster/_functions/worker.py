@@ -212,8 +212,8 @@ class Worker:
                         return bytes(one)
                 context.argument = lambda index: load(data[2 + index])
             if is_method:
-                kind, method, is_saved = self._methods.get(inputs[0]) or self._methods.setdefault(inputs[0], self.load(data[0][1:]))
-                return self._call_method(kind, method, is_saved, data[1], state)
+                named = self._methods.get(inputs[0]) or self._methods.setdefault(inputs[0], self.load(data[0][1:]))
+                return self._call_method(data[1], state, *named)
             return self._result_of(self._function(data[0], len(data) > 2), data[1])
         except BaseException as problem:
             if self._is_fork:  # The function has forked, and its child must not answer.
@@ -252,15 +252,19 @@ class Worker:
             self._functions[data] = function
         return function
 
-    def _call_method(self, kind: Callable[[], Any], method: Optional[str], is_saved: bool, arguments: Data,
-                     state: Data) -> Parts:
+    def _call_method(self, arguments: Data, state: Data, kind: Callable[[], Any], method: Optional[str], is_saved: bool,
+                     time_limit: float) -> Parts:
         if method is None:
             self.link.send(STATE)
             return self.dump(None)
         actor = kind() if not state else self.load(state) if is_saved else self._actor
+        if time_limit:
+            signal.setitimer(signal.ITIMER_REAL, time_limit)  # Its signal ends the process.
         try:
             return self._result_of(getattr(actor, method), arguments)
         finally:
+            if time_limit:
+                signal.setitimer(signal.ITIMER_REAL, 0)
             if is_saved:
                 self.link.send(STATE, (), joined(self.dump(actor)))
             elif not state:

@@ -8,6 +8,7 @@ import json
 import os
 import pickle
 import select
+import signal
 import socket
 import subprocess
 import sys
@@ -106,6 +107,8 @@ class Workers:
 
 
 def how_ended(code: int) -> str:
+    if code == -signal.SIGALRM:
+        return "ended by SIGALRM, as at an actor's time limit"
     return f"ended by signal {-code}" if code < 0 else f"exited with code {code}"
 
 
