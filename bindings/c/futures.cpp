@@ -141,6 +141,13 @@ int32_t cluster_functions_get(cluster_functions* of, uint64_t number, int64_t ti
   return CLUSTER_OK;
 }
 
+int32_t cluster_functions_check_wait(cluster_functions* of, uint64_t number, cluster_run* run) {
+  if (auto code = refusal_of(of)) return code;
+  if (auto code = refusal_of(run)) return code;
+  const auto why = future_of(*of, number).deadlock_of(run->call);
+  return why ? refuse(*why) : CLUSTER_OK;
+}
+
 int32_t cluster_functions_watch(cluster_functions* of, uint64_t number, uint64_t tag) {
   if (auto code = refusal_of(of)) return code;
   const ForeignFuture future = future_of(*of, number);

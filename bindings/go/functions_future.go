@@ -8,7 +8,6 @@ import "C"
 import (
 	"cmp"
 	"context"
-	"errors"
 	"reflect"
 	"runtime"
 	"slices"
@@ -109,19 +108,20 @@ func (f *Future[T]) Get(ctx context.Context) (result T, err error) {
 	return result, err
 }
 
-// checkDeadlock fails if a function is about to wait for its own key or actor. The library knows
-// that only on the function's own goroutine.
+// checkDeadlock fails if a function is about to wait for its own key or actor.
 func (f *future) checkDeadlock(ctx context.Context) error {
-	if f.done.Err() != nil || ctx.Value(functionRunKey{}) == nil {
+	run, isRun := ctx.Value(functionRunKey{}).(*functionRun)
+	if f.done.Err() != nil || !isRun {
 		return nil
 	}
-	err := refusal(f.functions.with(func() C.told {
-		return C.shim_functions_get(f.functions.raw(), f.tag, 0, new(C.cluster_value))
+	run.mutex.RLock()
+	defer run.mutex.RUnlock()
+	if run.raw == nil {
+		return nil
+	}
+	return refusal(f.functions.with(func() C.told {
+		return C.shim_functions_check_wait(f.functions.raw(), f.tag, run.raw)
 	}))
-	if !errors.Is(err, ErrWouldDeadlock) {
-		return nil
-	}
-	return err
 }
 
 func (f *future) read(ctx context.Context, pointer any) error {

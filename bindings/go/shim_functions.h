@@ -34,6 +34,10 @@ static inline told shim_functions_cancel(cluster_functions* functions, uint64_t 
   cluster_functions_cancel(functions, future);
   return tell(CLUSTER_OK);
 }
+static inline told shim_functions_check_wait(cluster_functions* functions, uint64_t future,
+                                             cluster_run* run) {
+  return tell(cluster_functions_check_wait(functions, future, run));
+}
 static inline told shim_functions_release(cluster_functions* functions, uint64_t future) {
   cluster_functions_release(functions, &future, 1);
   return tell(CLUSTER_OK);

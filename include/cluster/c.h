@@ -1627,6 +1627,9 @@ typedef struct cluster_value {
  * that calls this on its own thread frees its slots meanwhile. */
 CLUSTER_API int32_t cluster_functions_get(cluster_functions*, uint64_t future, int64_t timeout_ms,
                                           cluster_value* out);
+/* Returns CLUSTER_E_WOULD_DEADLOCK if the future needs that call's own key or actor. Check it
+ * before you wait for the event, or on another thread than the function's. */
+CLUSTER_API int32_t cluster_functions_check_wait(cluster_functions*, uint64_t future, cluster_run*);
 /* Asks for a CLUSTER_EVENT_PROGRESS with the latest progress, at most ten times a second. */
 CLUSTER_API int32_t cluster_functions_watch(cluster_functions*, uint64_t future, uint64_t tag);
 /* Ends it with CLUSTER_E_CANCELLED unless it is done, and with it the calls that it has submitted

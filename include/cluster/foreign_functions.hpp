@@ -62,6 +62,7 @@ class ForeignFuture : public Future<Bytes> {
   // Cancels it only if its function has not begun. It waits up to a second for the answer.
   bool withdraw() const;
   bool is_sent() const;
+  std::optional<Error> deadlock_of(const Call& waiting) const;  // It needs its key or its actor.
 };
 
 // Starts and ends worker processes. Its methods must not block.

@@ -13,6 +13,8 @@ namespace {
 
 // A batch ends with the call whose results reach this size. A row keeps as much of earlier results.
 constexpr std::size_t batch_results_max = 64 << 10;
+// It also ends after this time, so that its slot is free for others between two calls.
+constexpr Duration batch_time_max = std::chrono::milliseconds(100);
 constexpr std::size_t loaded_actors_max = 10'000;  // Further saved ones are read for each round.
 
 std::size_t size_of(const Ending& ending) {
@@ -149,9 +151,12 @@ class ActorHost::Round final : public CallScope {
     }
     std::vector<Ending> endings;
     const std::uint64_t life = memory.token;
+    const Time until = engine->host.now() + batch_time_max;
     for (std::size_t size = 0; endings.size() < batch.calls.size() && size < batch_results_max &&
-                               memory.token == life && !token().stop_requested();)
+                               memory.token == life && !token().stop_requested();) {
       size += size_of(endings.emplace_back(run_method(batch.calls[endings.size()])));
+      if (engine->host.now() > until) break;
+    }
     callers.push_back(
         {batch.copy, batch.number, now, static_cast<std::uint32_t>(endings.size()), endings});
     return endings;

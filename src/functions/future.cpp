@@ -15,9 +15,7 @@ namespace {
 // Calls `done` once, on any thread: with the payload, or when the waiting call is cancelled.
 void load_unless_cancelled(const FutureRef& state, const CallScope* waiting, OnPayload done) {
   if (waiting == nullptr) return functions::load(state).then(std::move(done));
-  if (waiting->subject != 0 && waiting->subject == state->subject && !state->is_done())
-    return done(
-        Error{Errc::would_deadlock, "a call waits for its own key or actor", Outcome::maybe});
+  if (auto why = waiting->deadlock_of(*state)) return done(*std::move(why));
   struct Wait {
     void end(Result<Payload> result) {
       if (!has_ended.exchange(true)) std::exchange(done, nullptr)(std::move(result));

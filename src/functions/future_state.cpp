@@ -107,6 +107,11 @@ bool CallScope::is_full(std::size_t divisor) const {
          (open_bytes_ >= open_bytes_max / divisor && open_calls_ > engine->known_slots);
 }
 
+std::optional<Error> CallScope::deadlock_of(const FutureState& awaited) const {
+  if (subject == 0 || subject != awaited.subject || awaited.is_done()) return std::nullopt;
+  return Error{Errc::would_deadlock, "a call waits for its own key or actor", Outcome::maybe};
+}
+
 bool CallScope::has_room() {
   const std::lock_guard lock(mutex_);
   return !is_full(1);

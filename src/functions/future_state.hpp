@@ -95,6 +95,7 @@ class CallScope : public functions::Job {
   }
   // Returns the future of a new call, once there is room for it. A child ends with this scope.
   FutureRef admit(std::size_t bytes, bool is_child);
+  std::optional<Error> deadlock_of(const FutureState& awaited) const;
   bool has_room();
   bool has_backlog() const { return open_calls_ > 2 * engine->known_slots + 16; }
   void cancel_children();

@@ -26,6 +26,7 @@ environment = {**os.environ, "CLUSTER_TEST_PACKAGES": str(installation.Cache(off
                "CLUSTER_LIBRARY": os.path.abspath(library), "PYTHONPATH": str(staged),
                "CLUSTER_HEADER": str(pathlib.Path(source).resolve() / "include" / "cluster" / "c.h")}
 subprocess.run([python, "native_build.py"], cwd=staged, env=environment, check=True)
+subprocess.run([python, "-m", "compileall", "-q", staged / "pylibcluster"], check=True)  # Many processes import it.
 if not pytest_arguments:
     subprocess.run([python, "-m", "pylibcluster.demo"], cwd=staged, env=environment, check=True)
 sys.exit(subprocess.run([python, "-m", "pytest", "-q", "-rfEs", "--durations=10", "-p", "no:cacheprovider",

@@ -215,6 +215,17 @@ def test_a_method_is_cancelled_only_before_it_is_sent(accounts, tmp_path):
     assert (accounts["eve"].deposit(1).result(PATIENCE), running.exception(PATIENCE)) == (1, None)
 
 
+def test_the_queue_of_an_actor_does_not_keep_its_slot(one, accounts, tmp_path):
+    accounts["max"].wait(str(tmp_path / "begun"), tmp_path / "go")
+    wait_for(tmp_path / "begun")
+    slow = accounts["max"].deposit(f.SlowToLoad())
+    last = accounts["max"].wait(str(tmp_path / "last"), tmp_path / "end")
+    (tmp_path / "go").touch()
+    assert isinstance(slow.exception(PATIENCE), TypeError)  # It is answered while the last one waits.
+    (tmp_path / "end").touch()
+    last.result(PATIENCE)
+
+
 def test_a_method_beyond_its_time_limit_has_no_effect(one, tmp_path):
     account = one.actors(f.Account, name="limited", time_limit=1)["ada"]
     account.deposit(1)

@@ -199,8 +199,7 @@ void Conversation::keep(std::int64_t number, FutureRef future, bool tells_end) {
 void Conversation::await(std::int64_t number) {
   const FutureRef future = future_of(number);
   if (!future || !untold_.contains(number)) return;
-  if (future->subject != 0 && future->subject == open_.front().scope->subject)
-    return tell(number, Error{Errc::would_deadlock, "a call waits for its own key or actor"});
+  if (const auto why = open_.front().scope->deadlock_of(*future)) return tell(number, *why);
   awaited_.insert(number);
   if (!future->is_done()) set_paused(true);
 }

@@ -24,6 +24,10 @@ bool ForeignFuture::withdraw() const { return state() && state()->withdraw(); }
 
 bool ForeignFuture::is_sent() const { return state() && state()->is_sent(); }
 
+std::optional<Error> ForeignFuture::deadlock_of(const Call& waiting) const {
+  return state() ? waiting.scope()->deadlock_of(*state()) : std::nullopt;
+}
+
 struct ForeignFunctions::Impl {
   std::shared_ptr<functions::ProcessPool> find_pool() {
     const std::lock_guard lock(mutex);
