@@ -149,8 +149,9 @@ class Engine:
         if self.refusal is not None:
             raise self.refusal()
         number = ffi.new("uint64_t*")
+        slices = [row[0] for row in _rows_of(value)]
         with self.handle() as handle:
-            check(lib.cluster_functions_put(handle, [(ffi.from_buffer(part), len(part)) for part in value], len(value), number))
+            check(lib.cluster_functions_put(handle, slices, len(slices), number))
         return int(number[0])
 
     def fetch(self, number: int, timeout: float | None) -> Data:
