@@ -93,7 +93,7 @@ class Engine : public std::enable_shared_from_this<Engine> {
   const Duration window_time;
   std::shared_ptr<Borrower> borrower;  // Null if the slots are the copy's own.
   Catalog catalog;
-  std::atomic<std::uint64_t> known_slots = 0;  // Those of all copies that take its calls.
+  std::atomic<std::uint64_t> known_slots = 0;  // It sums all copies that take its calls.
   struct {
     std::atomic<std::uint64_t> submitted, ran, retried, stolen, recomputed, fetched_bytes,
         mapped_bytes;

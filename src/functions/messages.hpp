@@ -151,7 +151,7 @@ struct Done {
   CallNumber number = 0;
   Ending ending{};
   std::optional<std::uint64_t> kept_size{};  // The sender holds the result.
-  std::uint32_t checksum = 0;                // Of that result, if it may be computed again.
+  std::uint32_t checksum = 0;                // It is set if that result may be computed again.
   Blame blame = Blame::function;
   Duration took{};
   CLUSTER_FIELDS(number, ending, kept_size, checksum, blame, took)

@@ -43,7 +43,7 @@ class OwnedValues {
     std::uint64_t size = 0;
     std::uint32_t checksum = 0;
     std::size_t pins = 1;
-    std::size_t pins_again = 0;  // Those among them that compute lost results.
+    std::size_t pins_again = 0;  // So many pins belong to recomputations.
     std::size_t uses = 0;
     bool was_here = false;       // So the program may have read it.
     std::size_t dependents = 0;  // Recipes that name it.

@@ -13,6 +13,7 @@ from typing import Any, Callable, Iterable, Mapping, Sequence, TypedDict, Unpack
 from pylibcluster._discovery import find_cluster, find_token
 from pylibcluster._errors import InvalidArgument
 from pylibcluster._functions.calls import Caller, CallOptions
+from pylibcluster._functions.engine import after_shutdown
 from pylibcluster._functions.executor import Pool, PoolExecutor
 from pylibcluster._functions.future import Request
 from pylibcluster._functions.job import JobWorkers, Plan
@@ -147,7 +148,7 @@ class Cluster(PoolExecutor):
         with self._starting:
             if self._pool is None:
                 if self._is_shut_down:
-                    raise RuntimeError("cannot schedule new futures after shutdown")
+                    raise after_shutdown()
                 refuse_in_worker()
                 # Functions that are sent by value would not see the globals that an initializer sets.
                 pickler = Pickler(main_script() is not None and (by_value() is None or bool(self._options.get("initializer"))))

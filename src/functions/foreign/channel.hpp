@@ -59,7 +59,7 @@ class ProcessChannel {
   const StoredValue::Space space_;
   const bool is_remote_;
   std::deque<Output> output_;
-  std::size_t written_ = 0;  // Of the first output.
+  std::size_t written_ = 0;  // So many bytes of the first output are sent.
   std::string input_;
   std::size_t taken_ = 0;
   std::deque<agentlib::OwnedFile> files_;

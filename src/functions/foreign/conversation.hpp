@@ -42,7 +42,7 @@ class Conversation {
   bool await_ready();
 
   std::function<void()> on_began;  // If it is set, the process says when it has loaded its call.
-  std::optional<Bytes> state;      // What the method of an actor has set.
+  std::optional<Bytes> state;      // An actor's method has set it.
 
  private:
   // Other threads post here, also after the conversation.

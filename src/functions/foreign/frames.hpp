@@ -1,4 +1,4 @@
-// What a copy and its worker processes tell each other. docs/PROTOCOL.md lists each kind's
+// A copy and its worker processes exchange these frames. docs/PROTOCOL.md lists each kind's
 // contents.
 #pragma once
 

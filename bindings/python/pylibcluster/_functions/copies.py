@@ -32,7 +32,7 @@ _Actor = TypeVar("_Actor")
 
 class FunctionOptions(WorkOptions, total=False):
     slots: int  # Calls that this copy runs at a time. Default: one for each processor. With 0 it only submits.
-    resources: str  # What it offers to calls that have `needs`: "gpus:1;mem:4096".
+    resources: str  # The copy offers these to calls that have `needs`: "gpus:1;mem:4096".
     memory_max: int  # Large values beyond this many bytes go to files in the node's directory. Default: 1 GiB.
     initializer: Callable[..., object]  # Each worker of this copy calls it first.
     initargs: Iterable[Any]
@@ -139,7 +139,7 @@ class Functions(PoolExecutor, Part):
         actors = Actors(self, kind, name, saved, time_limit)
         kept = Arguments()
         given = kept.struct("cluster_actor_type")
-        given.name, given.types = kept.chars(name), kept.chars(TYPES.decode())
+        given.name, given.types = kept.chars(name), kept.chars(TYPES)
         given.count, given.is_unsaved = count if 0 < count < 2**32 else 2**32 - 1, not saved
         with engine.handle() as handle:
             check(lib.cluster_functions_open_actors(handle, given))

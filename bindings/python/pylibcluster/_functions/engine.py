@@ -19,8 +19,8 @@ from pylibcluster._functions.values import Data, Parts
 from pylibcluster._library import Arguments, bytes_at, check, copied_text, ffi, lib, refused
 from pylibcluster._runtime import EVENTS_AT_ONCE, Event, event_fields
 
-FUNCTION = b"python"  # All calls are of this function. Their first argument is the real one.
-TYPES = b"pickle 1"
+FUNCTION = "python"  # All calls are of this function. Their first argument is the real one.
+TYPES = "pickle 1"
 END_TAG = 2**63
 WAIT_SLICE = 0.1  # A wait in the library does not see Ctrl-C.
 WITHDRAW_MAX = 2.0  # For asking copies to give calls back.
@@ -28,6 +28,10 @@ REQUESTS_MAX = 1024
 
 
 _engines: weakref.WeakSet[Engine] = weakref.WeakSet()
+
+
+def after_shutdown() -> Exception:
+    return RuntimeError("cannot schedule new futures after shutdown")
 
 
 def _refuse_in_child() -> None:
@@ -224,7 +228,7 @@ class Engine:
         with self.lock:
             self.was_stopped = True
             self._why_stopped = self._why_stopped or why
-            self.refusal = self.refusal or why or (lambda: RuntimeError("cannot schedule new futures after shutdown"))
+            self.refusal = self.refusal or why or after_shutdown
         self._use(lib.cluster_functions_stop)
 
     def detach(self) -> Any:
@@ -250,7 +254,7 @@ class Engine:
             self._requests.clear()
         kept = Arguments()
         how = kept.struct("cluster_submission")
-        how.function, how.types = kept.chars(request.actor_type or FUNCTION.decode()), kept.chars(TYPES.decode())
+        how.function, how.types = kept.chars(request.actor_type or FUNCTION), kept.chars(TYPES)
         how.label, how.needs = kept.chars(request.label), kept.chars(request.needs or None)
         kept.fill(how.key, request.key)
         if request.actor_type:

@@ -12,7 +12,7 @@ from typing import Any, Callable, Self
 
 from pylibcluster._errors import Cancelled
 from pylibcluster._functions.calls import Caller
-from pylibcluster._functions.engine import Engine
+from pylibcluster._functions.engine import Engine, after_shutdown
 from pylibcluster._functions.future import Future
 from pylibcluster._functions.nested import current_call
 from pylibcluster._functions.sending import Pickler
@@ -31,10 +31,6 @@ class Progress:
 
     def __str__(self) -> str:
         return f"{self.done}/{self.total} done, {self.workers} workers"
-
-
-def _after_shutdown() -> Exception:
-    return RuntimeError("cannot schedule new futures after shutdown")
 
 
 class Pool:
@@ -62,7 +58,7 @@ class Pool:
         if os.getpid() != self.engine.process:
             return
         with self._lock:
-            self.engine.refusal = _after_shutdown
+            self.engine.refusal = after_shutdown
             if self._closer is None:
                 self._closer = threading.Thread(target=self._finish, name="cluster-close", daemon=True)
                 try:
@@ -71,7 +67,7 @@ class Pool:
                     self._closer.run()
 
     def terminate(self) -> None:
-        self.engine.refusal = _after_shutdown
+        self.engine.refusal = after_shutdown
         self.engine.cancel_unstarted()
         self.engine.stop(lambda: Cancelled("the workers were stopped"))
         self.begin_to_close()

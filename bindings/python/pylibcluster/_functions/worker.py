@@ -36,7 +36,7 @@ class Worker:
         self.link = link
         link.on_frame = self._on_frame
         self.setup: dict[str, Any] = {}
-        self.nested: Any = None  # What the present call uses to submit further ones.
+        self.nested: Any = None  # The present call submits further ones through it.
         self.running = -1  # The number of the present call.
         self.watcher = threading.Thread(target=self._watch, name="cluster", daemon=True)
         self._is_fork = False

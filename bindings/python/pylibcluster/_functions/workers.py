@@ -56,7 +56,7 @@ class Workers:
         self._events = EventThread(self._on_events)
         kept = Arguments()
         options = kept.struct("cluster_processes_options")
-        options.function, options.types = kept.chars(FUNCTION.decode()), kept.chars(TYPES.decode())
+        options.function, options.types = kept.chars(FUNCTION), kept.chars(TYPES)
         options.queue, options.are_remote = self._events.queue, not setup["is_local"]
         with engine.handle() as handle:
             check(lib.cluster_functions_use_processes(handle, options))
