@@ -192,6 +192,7 @@ def test_a_key_has_one_result_until_it_is_forgotten(one):
         one.options(key="draw/1").submit(os.urandom, 9).result(PATIENCE)
     assert list(one.options(key="draw").map(os.urandom, [7, 8]))[1] == first
     assert one.forget("draw/").result(PATIENCE) == 2
+    assert list(one.options(key="order").submit(dict, b=1, a=2).result(PATIENCE)) == ["b", "a"]
     word = "".join(["a", "b"])
     assert [one.options(key="same").submit(max, word, other).result(PATIENCE) for other in (word, "ab")] == ["ab"] * 2
 

@@ -115,7 +115,6 @@ class Caller(Executor):
                 future._is_method = True
             if request.key:
                 future._has_key, dumps = True, _stable_dumps
-                kwargs = dict(sorted(kwargs.items()))
             inputs: list[Parts | Future[Any]] = [
                 function.data if type(function) is _Prepared else pickler.function(function),
                 pickler.value((args, kwargs), dumps)]
