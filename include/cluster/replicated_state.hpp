@@ -1,6 +1,6 @@
 // The interfaces for an application's state that answers `Log::propose`, in memory or on disk.
 //
-// Threads: the methods are called one at a time, on a worker of the runtime or on
+// Threads: the methods are called one at a time, on any thread of the runtime or on
 // `LogOptions::apply_on`. `restore` always runs on a background thread. So does the
 // job that `begin_snapshot` returns, in parallel with `apply`. The host must lock what its own
 // threads read.

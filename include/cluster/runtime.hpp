@@ -5,7 +5,7 @@
 // observers). Further threads exist only during long work and while host names are resolved. A host
 // that provides `deliver_on` and `background_on` gets only the first two, and one more while a copy
 // of a `DurableState` waits for another member.
-// User code never runs on the node thread, so it cannot delay heartbeats. No signal handler is
+// User code cannot stall the protocol: see docs/start/embedding.md. No signal handler is
 // installed, and signals are blocked in these threads. Started programs inherit no descriptors, and
 // a forked child closes its copies of sockets and locks, so that a restarted program finds its
 // ports and directories free.

@@ -131,7 +131,7 @@ Registry::Core::Sending Registry::Core::gather(const KeyCommand& command, const 
 }
 
 void Registry::Core::send_soon() {
-  host.post([weak = weak_from_this()] {
+  host.post_gathered([weak = weak_from_this()] {
     if (auto core = weak.lock()) core->send_gathered();
   });
 }

@@ -98,6 +98,7 @@ class Committer {
     } else {
       to.insert(to.end(), std::make_move_iterator(from.begin()),
                 std::make_move_iterator(from.end()));
+      from.clear();
     }
   }
 
@@ -130,18 +131,32 @@ class Committer {
     return take_first(gathered_, group.changes);
   }
 
+  // Adds what has gathered since the group was taken, if all of it fits.
+  void top_up(std::vector<Change>& group) {
+    if (writing_bytes_ + gathered_bytes_ > sizes_.group_bytes_max) return;
+    count_changes(gathered_);
+    submissions_.clear();
+    writing_bytes_ += std::exchange(gathered_bytes_, 0);
+    append(group, gathered_);
+    append(writing_then_, gathered_then_);
+  }
+
+  void count_changes(const std::vector<Change>& changes) {
+    for (const Change& change : changes) writing_changes_ += sizes_.count_of(change);
+  }
+
   void start() {
     is_writing_ = true;
     std::vector<Change> group = take_group();
     groups_ += 1;
-    std::size_t count = 0;
-    for (const Change& change : group) count += sizes_.count_of(change);
-    changes_ += count;
-    group_sizes_.add(count);
+    count_changes(group);
     started_at_ = host_.now();
+    auto fill = lifeline_.guard([this](std::vector<Change>& open) { top_up(open); });
     auto finish = lifeline_.guard([this](Result<void> result) { end(std::move(result)); });
-    (host_.*post_)([&host = host_, write = write_, group = std::move(group),
+    (host_.*post_)([&host = host_, write = write_, group = std::move(group), fill = std::move(fill),
                     finish = std::move(finish)]() mutable {
+      // On the node thread, a group stays open until it is written.
+      if (host.is_group_on_node_thread()) fill(group);
       Result<void> result = (*write)(group);
       host.post([finish = std::move(finish), result = std::move(result)]() mutable {
         finish(std::move(result));
@@ -153,6 +168,8 @@ class Committer {
     is_writing_ = false;
     write_times_.add(static_cast<std::uint64_t>((host_.now() - started_at_).count()));
     writing_bytes_ = 0;
+    changes_ += writing_changes_;
+    group_sizes_.add(std::exchange(writing_changes_, 0));
     if (!result) {
       has_failed_ = true;
       return on_failure_(result.error());
@@ -177,6 +194,7 @@ class Committer {
   std::vector<Submission> submissions_;  // One for each call whose changes are in `gathered_`.
   std::size_t gathered_bytes_ = 0;
   std::size_t writing_bytes_ = 0;
+  std::size_t writing_changes_ = 0;
   std::uint64_t groups_ = 0;
   std::uint64_t changes_ = 0;
   Time started_at_{};

@@ -66,6 +66,9 @@ class RuntimeHost {
 
   // Runs the callback on the node thread, in order, never inside the call. Any thread may call.
   virtual void post(Callback) = 0;
+  // Does the same for a call that gains from company. If a continuation makes it, it may wait for
+  // the others of that batch, but for about a millisecond at most.
+  virtual void post_gathered(Callback callback) { post(std::move(callback)); }
   virtual bool on_node_thread() const = 0;
 
   // Runs the callback on the disk thread, one after another in order. Any thread may call.
@@ -96,6 +99,7 @@ class RuntimeHost {
   // disk as fast, on the node thread after the queued messages have been sent. Groups run in order
   // among each other, but not relative to `post_disk`, and never inside the call. Node thread only.
   virtual void post_group(Callback group) { post_disk(std::move(group)); }
+  virtual bool is_group_on_node_thread() const { return false; }  // Called from a group.
   // Returns once all groups have run. Node thread only.
   virtual void finish_groups() {
     std::promise<void> done;

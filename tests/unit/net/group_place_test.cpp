@@ -53,6 +53,19 @@ TEST_CASE("a disk that stalls must be fast for longer each time, until it was fa
   CHECK(place.is_inline());
 }
 
+TEST_CASE("a few groups that are a little slow stay on the node thread, but not many",
+          "[net][group]") {
+  GroupPlace place;
+  took(place, 100, 100us);
+  for (int round = 0; round < 10; ++round) {
+    place.took(2ms);
+    CHECK(place.is_inline());
+    took(place, 9, 100us);
+  }
+  took(place, 3, 2ms);
+  CHECK_FALSE(place.is_inline());
+}
+
 TEST_CASE("a disk that is always slow is never waited for on the node thread", "[net][group]") {
   GroupPlace place;
   took(place, 10'000, 2ms);

@@ -74,6 +74,24 @@ TEST_CASE("while one group is being written all that comes forms the next",
   CHECK(bench.committer.changes() == 4);
 }
 
+TEST_CASE("a group that the node thread writes takes all that has come until then",
+          "[runtime][committer]") {
+  Bench bench;
+  bench.host.writes_inline = true;
+  bench.committer.submit({1}, {"one"});
+  bench.committer.submit({2, 3}, {"two"});
+  HandHost::run(bench.host.disk);
+  bench.committer.submit({4}, {"three"});
+
+  HandHost::run(bench.host.node);
+  CHECK(bench.done == Done{"one", "two"});
+  bench.write_one_group();
+
+  CHECK(bench.written == Groups{{1, 2, 3}, {4}});
+  CHECK(bench.done == Done{"one", "two", "three"});
+  CHECK(bench.committer.changes() == 4);
+}
+
 TEST_CASE("without changes of its own, an action waits for every change before it",
           "[runtime][committer]") {
   Bench bench;

@@ -16,6 +16,7 @@ class HandHost final : public runtime::Host {
   void post(Callback callback) override { node.push_back(std::move(callback)); }
   bool on_node_thread() const override { return true; }
   void post_disk(Callback callback) override { disk.push_back(std::move(callback)); }
+  bool is_group_on_node_thread() const override { return writes_inline; }
   void post_background(Callback callback) override { background.push_back(std::move(callback)); }
   const std::shared_ptr<Executor>& delivery() const override { return none_; }
   std::unique_ptr<runtime::Alarm> make_alarm(std::function<void()>) override { return nullptr; }
@@ -34,6 +35,7 @@ class HandHost final : public runtime::Host {
 
   std::deque<Callback> node, disk, background;
   Time time{};
+  bool writes_inline = false;
 
  private:
   Logger logger_;

@@ -49,18 +49,18 @@ Metrics TcpCounters::metrics() const {
   };
 }
 
-SessionContext::SessionContext(asio::io_context& io_context, TcpOptions tcp_options,
-                               const Security& chosen, Logger pen, FindHandler find,
-                               Forget forget_session)
-    : io(io_context),
+SessionContext::SessionContext(NodeLoop& node_loop, TcpOptions tcp_options, const Security& chosen,
+                               Logger pen, FindHandler find, Forget forget_session)
+    : loop(node_loop),
+      io(node_loop.io()),
       options(tcp_options),
       logger(std::move(pen)),
       find_handler(std::move(find)),
       forget(std::move(forget_session)),
-      lookups(io_context, options.resolver, options.lookups),
+      lookups(io, options.resolver, options.lookups),
       read_buffer(128 * 1024),
       is_chosen_(std::holds_alternative<Insecure>(chosen)),
-      ack_timer_(io_context) {
+      ack_timer_(io) {
   if (const auto* with = std::get_if<Tls>(&chosen)) use_certificates(with->certificates);
 }
 
@@ -109,7 +109,7 @@ std::shared_ptr<void> SessionContext::count_anonymous(const std::string& host) {
 void SessionContext::flush_later(std::shared_ptr<TcpSession> session) {
   if (SocketBacklog* backlog = session->backlog()) return backlog->flush_later(std::move(session));
   to_flush_.push_back(std::move(session));
-  if (to_flush_.size() == 1) asio::post(io, [this] { flush_now(); });
+  if (to_flush_.size() == 1) loop.post_after_portion(lifeline.guard([this] { flush_now(); }));
 }
 
 void SessionContext::flush_now() {

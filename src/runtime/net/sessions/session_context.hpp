@@ -23,6 +23,7 @@
 #include "runtime/net/sessions/dialing.hpp"
 #include "runtime/net/sessions/handshake_queue.hpp"
 #include "runtime/net/sessions/socket_backlog.hpp"
+#include "runtime/net/threads/node_loop.hpp"
 #include "runtime/net/tls/tls_context.hpp"
 #include "runtime/transport.hpp"
 
@@ -89,7 +90,7 @@ class SessionContext {
   using FindHandler = std::function<runtime::SessionHandler*(runtime::ListenerId, runtime::Lane)>;
   using Forget = std::function<void(runtime::SessionId)>;
 
-  SessionContext(asio::io_context&, TcpOptions, const Security&, Logger, FindHandler, Forget);
+  SessionContext(NodeLoop&, TcpOptions, const Security&, Logger, FindHandler, Forget);
 
   // Returns the context for the next connection; null means plain text. Fails if no security was
   // chosen, or there are no certificates.
@@ -123,6 +124,7 @@ class SessionContext {
   // Logs a warning about a peer, at most once a second: peers must not be able to fill our log.
   void warn(std::string_view event, const Endpoint& peer, std::string_view why);
 
+  NodeLoop& loop;
   asio::io_context& io;
   const TcpOptions options;
   const Logger logger;

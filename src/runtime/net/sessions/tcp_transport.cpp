@@ -15,10 +15,10 @@
 
 namespace cluster::net {
 
-TcpTransport::TcpTransport(asio::io_context& io, const Logger& logger, const Security& security,
+TcpTransport::TcpTransport(NodeLoop& loop, const Logger& logger, const Security& security,
                            TcpOptions options, HostPort* host_port)
     : context_(
-          io, options, security, logger.with_part("net"),
+          loop, options, security, logger.with_part("net"),
           [this](runtime::ListenerId listener, runtime::Lane lane) {
             return find_handler(listener, lane);
           },

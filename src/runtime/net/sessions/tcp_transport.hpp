@@ -15,7 +15,7 @@ namespace cluster::net {
 class TcpTransport final : public runtime::Transport {
  public:
   // With a `host_port`, which must outlive it, the transport opens no TCP sockets itself.
-  TcpTransport(asio::io_context&, const Logger&, const Security&, TcpOptions options = {},
+  TcpTransport(NodeLoop&, const Logger&, const Security&, TcpOptions options = {},
                HostPort* host_port = nullptr);
   // Sends as much queued data as the sockets accept immediately, and drops every session without
   // calling its handler.

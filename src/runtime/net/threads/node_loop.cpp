@@ -1,11 +1,17 @@
 #include "runtime/net/threads/node_loop.hpp"
 
+#include <chrono>
 #include <utility>
 
 #include "base/check.hpp"
 #include "runtime/net/threads/thread.hpp"
 
 namespace cluster::net {
+namespace {
+
+constexpr auto hold_max = std::chrono::milliseconds(1);  // The shortest timeout of epoll.
+
+}  // namespace
 
 NodeLoop::~NodeLoop() { CLUSTER_CHECK(!thread_.joinable(), "a loop is stopped before it ends"); }
 
@@ -23,17 +29,15 @@ void NodeLoop::stop(Callback last_words) {
   queue_->set_thread({});  // The system may reuse the id for another thread.
 }
 
+void NodeLoop::hold() {
+  held_until_ = steady_now() + hold_max;
+  queue_->hold();
+}
+
 void NodeLoop::run() {
-  queue_->set_thread(std::this_thread::get_id());
+  enter();
   auto work = asio::make_work_guard(io_);
-  while (!io_.stopped()) {
-    bool is_all = run_due();
-    if (run_late() || !is_all) continue;
-    // Blocks until something happens. Each poll is a system call, so none is made while no callback
-    // waits.
-    while (queue_->is_empty() && !has_late() && io_.run_one() != 0) {
-    }
-  }
+  while (!io_.stopped()) turn();
   // Groups that were accepted must still be written, as they would be on the disk thread.
   while (run_late()) {
   }
@@ -41,31 +45,71 @@ void NodeLoop::run() {
   last_words_ = {};
   // Callbacks posted by `last_words` (mostly the completions of operations) still run. The limit is
   // for a callback that posts itself forever.
-  for (int round = 0; round < 1000 && (queue_->drain() || run_late());) ++round;
+  release();
+  for (int round = 0; round < 1000 && !is_idle(); ++round) {
+    run_posts();
+    run_late();
+    run_last();
+  }
   queue_->close();
 }
 
-// The work is limited, so that a flood of messages or posts can't delay groups forever. Most
+void NodeLoop::turn() {
+  if (queue_->is_held() && steady_now() >= held_until_) release();
+  if (is_idle()) {
+    wait();
+    if (is_idle()) return;
+  }
+  run_handlers();
+  run_posts();
+  if (run_late()) run_posts();
+  if (run_last()) run_posts();
+}
+
+bool NodeLoop::is_idle() const {
+  return queue_->is_empty() && !has_late() && !has_last() && after_portion_.empty();
+}
+
+void NodeLoop::wait() {
+  queue_->set_sleeping(true);
+  if (queue_->is_empty()) queue_->is_held() ? io_.run_one_for(hold_max) : io_.run_one();
+  queue_->set_sleeping(false);
+}
+
+// The work is limited, so that a flood of messages can't delay posts and groups forever. Most
 // messages take microseconds, but thousands of agents that register at a new leader take longer.
-bool NodeLoop::run_due() {
-  constexpr int portions_max = 16;
+void NodeLoop::run_handlers() {
   constexpr int handlers_max = 256;
   constexpr int handlers_between_looks = 16;
-  constexpr Duration wait_max = std::chrono::milliseconds(10);
+  constexpr Duration time_max = std::chrono::milliseconds(10);
   const Time begin = steady_now();
-  for (int portion = 0; portion < portions_max; ++portion) {
-    int handlers = 0;
-    while (handlers < handlers_max && io_.poll_one() != 0) {
-      const bool looks = ++handlers % handlers_between_looks == 0;
-      if (!looks || steady_now() - begin < wait_max) continue;
-      queue_->drain();  // Otherwise a flood of messages could delay the posts forever.
-      return false;
-    }
-    const bool was_idle = !queue_->drain() && handlers == 0;
-    if (has_late() ? was_idle : queue_->is_empty()) return true;
-    if (has_late() && steady_now() - begin >= wait_max) return false;
+  for (int handlers = 1; handlers <= handlers_max && io_.poll_one() != 0; ++handlers) {
+    if (handlers % handlers_between_looks == 0 && steady_now() - begin >= time_max) break;
   }
-  return false;
+  end_portion();
+}
+
+// Posts of posts need no poll before them, unless they take long.
+void NodeLoop::run_posts() {
+  constexpr Duration time_max = std::chrono::microseconds(200);
+  const Time begin = steady_now();
+  do {
+    queue_->drain();
+    end_portion();
+  } while (!queue_->is_empty() && steady_now() - begin < time_max);
+}
+
+void NodeLoop::end_portion() {
+  // A callback may add another.
+  for (std::size_t next = 0; next < after_portion_.size(); ++next)
+    std::exchange(after_portion_[next], {})();
+  after_portion_.clear();
+}
+
+bool NodeLoop::run_last() {
+  if (!has_last()) return false;
+  std::exchange(last_, {})();
+  return true;
 }
 
 bool NodeLoop::run_late() {
@@ -83,11 +127,28 @@ void NodeLoop::Queue::execute(Callback callback) {
     take_pending();
     return ready_.push_back(std::move(callback));
   }
-  std::lock_guard lock(mutex_);
+  add(std::move(callback), false);
+}
+
+void NodeLoop::Queue::add(Callback callback, bool may_wait) {
+  std::unique_lock lock(mutex_);
   if (io_ == nullptr) return;
   pending_.push_back(std::move(callback));
-  if (pending_.size() > 1) return;
-  has_pending_ = true;
+  if (!may_wait || !is_held_) announce(lock);
+}
+
+void NodeLoop::Queue::release() {
+  if (!is_held_) return;
+  std::unique_lock lock(mutex_);
+  is_held_ = false;
+  if (!pending_.empty()) announce(lock);
+}
+
+// The woken thread needs the lock first, so it must be free by then.
+void NodeLoop::Queue::announce(std::unique_lock<std::mutex>& lock) {
+  if (has_pending_.exchange(true) || !is_sleeping_) return;
+  const std::lock_guard waking(wake_mutex_);
+  lock.unlock();
   asio::post(*io_, [] {});
 }
 
@@ -100,8 +161,6 @@ void NodeLoop::Queue::take_pending() {
   for (Callback& callback : pending_) ready_.push_back(std::move(callback));
   pending_.clear();
 }
-
-bool NodeLoop::Queue::is_empty() { return ready_.empty() && !has_pending_; }
 
 bool NodeLoop::Queue::drain() {
   take_pending();
@@ -118,7 +177,7 @@ bool NodeLoop::Queue::drain() {
 void NodeLoop::Queue::close() {
   const std::vector<Callback> dropped_ready = std::exchange(ready_, {});
   std::vector<Callback> dropped;
-  std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_, wake_mutex_);
   io_ = nullptr;
   dropped.swap(pending_);
 }

@@ -60,7 +60,8 @@ void SerialQueue::schedule(std::unique_lock<std::mutex>& lock) {
   is_scheduled_ = true;
   const bool waits = queue_.front().waits;
   Callback slice = [self = shared_from_this(), waits] { self->run_slice(waits); };
-  const auto executor = waits ? waiting_ : executor_;
+  const bool is_short = for_short_ && place_.is_inline();
+  const auto executor = waits ? waiting_ : is_short ? for_short_ : executor_;
   lock.unlock();
   executor->execute(std::move(slice));
 }
@@ -78,9 +79,12 @@ void SerialQueue::run_slice(bool waits) {
 }
 
 void SerialQueue::run_next(std::unique_lock<std::mutex>& lock) {
+  const auto begin = std::chrono::steady_clock::now();
   // The embedding program's loop may catch an exception and continue.
   const AtScopeExit mark_done([&] {
+    const auto time = std::chrono::steady_clock::now() - begin;
     lock.lock();
+    place_.took(std::chrono::duration_cast<Duration>(time));
     if (enlarged_) std::exchange(enlarged_, nullptr)->lower_limit();
     runner_ = {};
     done_ += 1;

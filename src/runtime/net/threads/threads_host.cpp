@@ -50,12 +50,12 @@ ThreadsHost::ThreadsHost(const RuntimeOptions& options, TcpOptions tcp)
     : sink_(options.log_sink),
       logger_(options.log_sink == nullptr ? Logger() : Logger(sink_, "runtime", options.log_level)),
       disk_("cluster-disk"),
-      queues_(options),
+      queues_(options, loop_),
       host_port_(options.connections
                      ? std::make_unique<HostPort>(options.connections, loop_.executor())
                      : nullptr),
-      transport_(std::make_unique<TcpTransport>(loop_.io(), logger_, options.security, tcp,
-                                                host_port_.get())) {
+      transport_(
+          std::make_unique<TcpTransport>(loop_, logger_, options.security, tcp, host_port_.get())) {
   const auto owner = std::make_shared<Owner>();
   // `running_` keeps the deleter, which therefore must let go of the owner.
   own_hold_ = {owner, std::shared_ptr<void>(this, [held = owner](void*) mutable {
@@ -69,7 +69,7 @@ ThreadsHost::ThreadsHost(const RuntimeOptions& options, TcpOptions tcp)
     lent_delivery_ = std::make_shared<LentDelivery>(options.deliver_on, owner);
     delivery_ = lent_delivery_;
   } else {
-    own_delivery_ = std::make_shared<Worker>("cluster-deliver");
+    own_delivery_ = std::make_shared<Worker>("cluster-deliver", loop_);
     delivery_ = own_delivery_;
   }
   if (options.background_on) {
@@ -128,6 +128,12 @@ void ThreadsHost::stop() {
   if (own_delivery_) own_delivery_->stop();
   if (lent_delivery_) lent_delivery_->finish();
   host_port_.reset();
+}
+
+void ThreadsHost::post_gathered(Callback callback) {
+  if (is_forked()) return;
+  const bool is_continuation = own_delivery_ && own_delivery_->is_current();
+  is_continuation ? loop_.post_held(std::move(callback)) : loop_.post(std::move(callback));
 }
 
 // The thread is detached, because it may never return.

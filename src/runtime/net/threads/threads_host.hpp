@@ -32,6 +32,7 @@ class ThreadsHost final : public runtime::Host {
   void post(Callback callback) override {
     if (!is_forked()) loop_.post(std::move(callback));
   }
+  void post_gathered(Callback) override;
   bool on_node_thread() const override { return loop_.is_current(); }
   void post_disk(Callback callback) override { disk_.execute(std::move(callback)); }
   void post_background(Callback callback) override;
@@ -44,6 +45,7 @@ class ThreadsHost final : public runtime::Host {
   void probe_disk(const std::string& directory,
                   const std::shared_ptr<std::atomic<int>>& result) override;
   void post_group(Callback group) override;
+  bool is_group_on_node_thread() const override { return loop_.is_current(); }
   void finish_groups() override;
   const std::shared_ptr<Executor>& delivery() const override { return delivery_; }
   std::unique_ptr<runtime::Alarm> make_alarm(std::function<void()> on_wake) override;

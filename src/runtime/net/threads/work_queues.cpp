@@ -5,15 +5,17 @@
 
 namespace cluster::net {
 
-WorkQueues::WorkQueues(const RuntimeOptions& options)
+WorkQueues::WorkQueues(const RuntimeOptions& options, NodeLoop& loop)
     : apply_(std::make_shared<WorkerPool>("cluster-apply", options.workers_max)),
+      stand_in_(options.workers_max > 1 ? std::make_shared<StandIn>(loop, apply_) : nullptr),
       background_(std::make_shared<WorkerPool>("cluster-work", options.workers_max)),
       waiting_(std::make_shared<WorkerPool>("cluster-copy", SIZE_MAX)),
       background_on_(options.background_on ? options.background_on : background_) {}
 
 std::shared_ptr<SerialQueue> WorkQueues::make(runtime::WorkKind kind) {
-  auto queue = std::make_shared<SerialQueue>(
-      kind == runtime::WorkKind::apply ? apply_ : background_on_, waiting_);
+  auto queue = kind == runtime::WorkKind::apply
+                   ? std::make_shared<SerialQueue>(apply_, waiting_, stand_in_)
+                   : std::make_shared<SerialQueue>(background_on_, waiting_);
   const std::lock_guard lock(mutex_);
   if (queues_.size() == queues_.capacity()) {
     std::erase_if(queues_, [](const auto& known) { return known.expired(); });
@@ -31,6 +33,7 @@ void WorkQueues::stop() {
   // A callback may post to another queue, so none is closed before all have run.
   const auto queues = all();
   for (const auto& queue : queues) queue->finish();
+  if (stand_in_) stand_in_->stop();
   apply_->stop();
   background_->stop();
   waiting_->stop();

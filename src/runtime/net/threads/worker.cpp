@@ -4,11 +4,17 @@
 #include <utility>
 
 #include "base/check.hpp"
+#include "runtime/net/threads/node_loop.hpp"
 #include "runtime/net/threads/thread.hpp"
 
 namespace cluster::net {
 
 Worker::Worker(const char* name) {
+  thread_ = start_thread(name, [this] { run(); });
+  id_ = thread_.get_id();
+}
+
+Worker::Worker(const char* name, NodeLoop& loop) : loop_(&loop) {
   thread_ = start_thread(name, [this] { run(); });
   id_ = thread_.get_id();
 }
@@ -22,9 +28,18 @@ void Worker::execute(Callback callback) {
     // object.
     if (!is_over_) {
       queue_.push_back(std::move(callback));
-      if (queue_.size() > 1) return;  // The thread was woken when the first callback was queued.
+      if (loop_ != nullptr && loop_->is_current()) {
+        if (++portion_size_ == 1) loop_->post_after_portion([this] { wake_for_portion(); });
+        return;
+      }
+      if (queue_.size() > 1) return;  // The thread is woken for the first callback.
     }
   }
+  wake_.notify_one();
+}
+
+void Worker::wake_for_portion() {
+  if (std::exchange(portion_size_, 0) > 1) loop_->hold();
   wake_.notify_one();
 }
 
@@ -67,6 +82,7 @@ void Worker::run() {
       callback = {};  // Destroys what the callback holds before the next one runs.
     }
     batch.clear();
+    if (loop_ != nullptr) loop_->release();
   }
 }
 

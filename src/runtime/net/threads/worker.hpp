@@ -11,11 +11,16 @@
 
 namespace cluster::net {
 
+class NodeLoop;
+
 // Operations keep their executor alive, so a worker may outlive its thread. Callbacks that it gets
 // then are dropped.
 class Worker final : public Executor {
  public:
   explicit Worker(const char* name);
+  // For the delivery thread. The node thread wakes it once for all callbacks of a portion, and
+  // holds the gathered posts that they make. The loop must outlive the thread.
+  Worker(const char* name, NodeLoop&);
   ~Worker() override;
 
   void execute(Callback) override;
@@ -29,7 +34,10 @@ class Worker final : public Executor {
 
  private:
   void run();
+  void wake_for_portion();
 
+  NodeLoop* const loop_ = nullptr;
+  std::size_t portion_size_ = 0;  // Node thread only.
   std::mutex mutex_;
   std::condition_variable wake_;
   std::vector<Callback> queue_;
