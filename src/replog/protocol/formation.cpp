@@ -1,6 +1,7 @@
 #include "replog/protocol/formation.hpp"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "base/bytes/crc32c.hpp"
@@ -11,12 +12,11 @@ namespace {
 constexpr Duration tell_interval = std::chrono::seconds(5);
 
 // The order of the founders does not matter.
-std::uint64_t checksum_of(std::vector<Peer> founders) {
-  std::sort(founders.begin(), founders.end(),
-            [](const Peer& a, const Peer& b) { return a.id < b.id; });
+std::uint64_t checksum_of(const std::vector<Peer>& founders) {
+  std::map<NodeId, std::string> endpoints;
+  for (const Peer& peer : founders) endpoints[peer.id] = to_string(peer.endpoint);
   std::string text;
-  for (const Peer& peer : founders)
-    text += to_field(peer.id) + '=' + to_string(peer.endpoint) + ',';
+  for (const auto& [id, endpoint] : endpoints) text += to_field(id) + '=' + endpoint + ',';
   return (std::uint64_t{crc32c(text)} << 16) | founders.size();
 }
 

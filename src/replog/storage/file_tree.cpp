@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <map>
 #include <system_error>
 #include <utility>
 
@@ -30,7 +31,7 @@ Result<void> with_tree_file(const char* action, const std::string& path, int fla
 class SystemFileTree final : public FileTree {
  public:
   Result<std::vector<TreeEntry>> list(const std::string& directory) override {
-    std::vector<TreeEntry> found;
+    std::map<std::string, TreeEntry> found;
     std::error_code error;
     for (std::filesystem::recursive_directory_iterator at(directory, error), end;
          !error && at != end; at.increment(error)) {
@@ -39,12 +40,12 @@ class SystemFileTree final : public FileTree {
       struct stat info {};
       if (::lstat(path.c_str(), &info) != 0) return tree_error("examine", path, errno);
       if (S_ISDIR(info.st_mode)) {
-        found.push_back({name + '/'});
+        found[name + '/'] = {name + '/'};
       } else if (S_ISREG(info.st_mode)) {
-        found.push_back({name, static_cast<std::uint64_t>(info.st_size),
-                         std::to_string(info.st_ino) + ' ' + std::to_string(info.st_mtim.tv_sec) +
-                             ' ' + std::to_string(info.st_mtim.tv_nsec),
-                         info.st_nlink > 1});
+        found[name] = {name, static_cast<std::uint64_t>(info.st_size),
+                       std::to_string(info.st_ino) + ' ' + std::to_string(info.st_mtim.tv_sec) +
+                           ' ' + std::to_string(info.st_mtim.tv_nsec),
+                       info.st_nlink > 1};
       } else {
         return Error{
             Errc::invalid_argument,
@@ -52,8 +53,10 @@ class SystemFileTree final : public FileTree {
       }
     }
     if (error) return tree_error("list", directory, error.value());
-    std::ranges::sort(found, {}, &TreeEntry::name);
-    return found;
+    std::vector<TreeEntry> sorted;
+    sorted.reserve(found.size());
+    for (auto& [name, entry] : found) sorted.push_back(std::move(entry));
+    return sorted;
   }
 
   Result<Bytes> read(const std::string& path, std::uint64_t offset, std::size_t size) override {

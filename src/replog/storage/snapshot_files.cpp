@@ -9,6 +9,8 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <functional>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -336,11 +338,10 @@ class DirectoryFiles final : public SnapshotFiles {
       while (part && !part->empty()) part = reader.read(block_size);
       if (!part) damaged_.push_back(reader.about().id);
       if (part && path_of(reader.about().id) == entry.path().string()) {
-        found.push_back(reader.about());
+        const auto is_older = [&](const auto& one) { return one.end < reader.about().end; };
+        found.insert(std::ranges::find_if(found, is_older), reader.about());
       }
     }
-    std::sort(found.begin(), found.end(),
-              [](const auto& a, const auto& b) { return a.end > b.end; });
     return found;
   }
 
@@ -382,7 +383,7 @@ class DirectoryFiles final : public SnapshotFiles {
   void keep_newest(std::size_t count, const std::vector<std::uint64_t>& wanted) override {
     // If several snapshots reach equally far, the one that was made last is the one that is
     // offered. So sort by time too.
-    std::vector<std::tuple<Position, fs::file_time_type, std::string>> all;
+    std::set<std::tuple<Position, fs::file_time_type, std::string>, std::greater<>> all;
     std::error_code ignored;
     for (const auto& entry : fs::directory_iterator(directory_, ignored)) {
       if (entry.path().extension() != ".snapshot") continue;
@@ -390,13 +391,12 @@ class DirectoryFiles final : public SnapshotFiles {
       Position end = reader.open() && std::ranges::count(damaged_, reader.about().id) == 0
                          ? reader.about().end
                          : Position{};
-      all.emplace_back(end, fs::last_write_time(entry.path(), ignored), entry.path().string());
+      all.emplace(end, fs::last_write_time(entry.path(), ignored), entry.path().string());
     }
-    std::sort(all.rbegin(), all.rend());
     std::vector<std::string> kept;
     for (std::uint64_t id : wanted) kept.push_back(path_of(id));
-    for (std::size_t i = count; i < all.size(); ++i) {
-      const std::string& path = std::get<2>(all[i]);
+    for (std::size_t newer = 0; const auto& [end, time, path] : all) {
+      if (newer++ < count) continue;
       if (std::find(kept.begin(), kept.end(), path) == kept.end()) reserve_.give_back(path);
     }
     reserve_.fill();
