@@ -95,6 +95,10 @@ struct LogEnvelope {
     # Has proposals among its items.
     forwardProposals @32 :Forward;
     copy @37 :LogCopy;
+    # Since version 2. Its only value is a run.
+    acceptRun @41 :Accept;
+    # Since version 2. Has runs among its items.
+    forwardRuns @42 :Forward;
   }
 
   # The log of a host with several logs; 0: the only log of its directory.

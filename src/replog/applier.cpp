@@ -170,12 +170,14 @@ void Applier::warn_of_large_checkpoints() {
 }
 
 bool Applier::apply_next() {
-  auto found = reader_.entries(at_.end, readable_end_, apply_bytes_max);
+  auto found = reader_.groups(at_.end, readable_end_, apply_bytes_max);
   if (!found) runner_.fail(found.error());
   if (!found || found->empty()) return false;
-  for (const LogEntry& entry : *found) pass(entry);
-  std::erase_if(*found, [](const LogEntry& entry) {
-    return !is_data(entry.value.kind) || entry.value.is_payload_omitted;
+  for (const EntryGroup& group : *found) {
+    for (Position at = group.first; at < group.end(); at = at.next()) pass(at, group.view(at));
+  }
+  std::erase_if(*found, [](const EntryGroup& group) {
+    return std::ranges::none_of(group.values.views(), is_for_state);
   });
   if (found->empty()) {
     finished_end_ = at_.end;
@@ -187,27 +189,25 @@ bool Applier::apply_next() {
   StatePlace place = transient() != nullptr ? at_ : StatePlace{};
   // A proposer that arrives later sends its open commands, so later entries have their outcomes.
   const bool reports = are_outcomes_awaited_ && are_outcomes_awaited_();
-  threads_.call(
-      [batch = *std::move(found), place = std::move(place), reports](StateCalls& state) mutable {
-        return state.apply(std::move(batch), place, reports);
-      },
-      [this](const Result<std::vector<ProposalOutcome>>& outcomes) {
-        if (!outcomes) return runner_.fail(outcomes.error());
-        finished_end_ = at_.end;
-        warn_of_large_checkpoints();
-        if (on_outcomes_ && !outcomes->empty()) on_outcomes_(*outcomes);
-      });
+  threads_.call([batch = *std::move(found), place = std::move(place),
+                 reports](StateCalls& state) { return state.apply(batch, place, reports); },
+                [this](const Result<std::vector<ProposalOutcome>>& outcomes) {
+                  if (!outcomes) return runner_.fail(outcomes.error());
+                  finished_end_ = at_.end;
+                  warn_of_large_checkpoints();
+                  if (on_outcomes_ && !outcomes->empty()) on_outcomes_(*outcomes);
+                });
   return true;
 }
 
-void Applier::pass(const LogEntry& entry) {
-  at_.end = entry.position.next();
-  if (entry.value.term != 0) at_.term = entry.value.term;
-  if (entry.value.kind == Kind::config) {
-    auto members = decode_configuration(entry.value.data.view(), entry.position);
+void Applier::pass(Position at, const ValueView& value) {
+  at_.end = at.next();
+  if (value.term != 0) at_.term = value.term;
+  if (value.kind == Kind::config) {
+    auto members = decode_configuration(value.data, at);
     if (members) at_.configuration = *std::move(members);
   }
-  compactor_.pass(entry);
+  compactor_.pass(at, value);
 }
 
 void Applier::complete_waiting() {

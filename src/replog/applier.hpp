@@ -87,7 +87,7 @@ class Applier {
   bool apply_next();  // Returns false when there is nothing to apply now.
   void answer_queries();
   void warn_of_large_checkpoints();
-  void pass(const LogEntry&);
+  void pass(Position, const ValueView&);
   void check_resumed_term();
   void fail_as_foreign(const std::string& why);
   void begin_restore();

@@ -1,7 +1,8 @@
 #include "replog/client_service.hpp"
-#include "replog/recovery/new_cluster.hpp"
 
 #include <algorithm>
+
+#include "replog/recovery/new_cluster.hpp"
 
 namespace cluster::replog {
 namespace {
@@ -12,6 +13,13 @@ using runtime::SessionId;
 // the same.
 constexpr std::uint64_t client_read_bytes_max = 16u << 20;
 constexpr std::size_t client_outcome_bytes = 1u << 20;  // A message is sent once it has this much.
+
+bool has_sound_commands(const SessionEntry& entry, const Bytes& data, std::size_t size_max) {
+  if (entry.verb != SessionVerb::run) return entry.command.size() <= size_max;
+  const auto run = ValueGroup::of_run({Kind::proposal, data});
+  const auto fits = [&](const ValueView& value) { return value.data.size() <= size_max; };
+  return run && std::ranges::all_of(run->views(), fits);
+}
 
 }  // namespace
 
@@ -92,7 +100,7 @@ void ClientService::propose(SessionId session, std::uint64_t round, std::vector<
     // An entry that cannot be decoded or decompressed would stop every replica.
     const auto entry = decode_session_entry(data.view());
     if (!entry || entry->verb == SessionVerb::packed_command || entry->time_ms != 0 ||
-        entry->command.size() > proposals.command_bytes_max()) {
+        !has_sound_commands(*entry, data, proposals.command_bytes_max())) {
       return router_.refuse(session, {Errc::protocol, "a proposal is malformed or too large"});
     }
     subscribe(session, entry->session);

@@ -311,9 +311,18 @@ void Driver::on_wake() {
 void Driver::on_step_end() {
   if (has_failed()) return alarm_->set(time_never);
   proposals_.on_step_end();
+  note_upgrade();
   alarm_->set(std::min(
       {core().deadline(), disk_.deadline(), appends_.deadline(), runner_.calls().deadline()}));
   update_health();
+}
+
+void Driver::note_upgrade() {
+  if (is_upgraded_) return;
+  const std::vector<NodeId>& members = core().configuration().ids();
+  is_upgraded_ = !members.empty() &&
+                 std::ranges::all_of(members, [&](NodeId id) { return core().knows_runs(id); });
+  if (is_upgraded_) store_->allow_newest_format();
 }
 
 void Driver::update_health() {

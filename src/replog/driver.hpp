@@ -184,6 +184,7 @@ class Driver final : private HostedReplica, private ActionHandler {
   void note_founding(const Configuration&);
   void check_state_ahead();
   void continue_reading();
+  void note_upgrade();
   void update_health();
   void forget_as_witness();
 
@@ -213,6 +214,7 @@ class Driver final : private HostedReplica, private ActionHandler {
   ValueObservers<Leadership> leadership_observers_;
   ValueObservers<Health> health_observers_;
   std::unique_ptr<Scrubber> scrubber_;
+  bool is_upgraded_ = false;  // All members have had the newest version.
   runtime::Lifeline lifeline_;
   std::unique_ptr<Ports> ports_;
 };

@@ -150,7 +150,7 @@ struct Log::Impl : std::enable_shared_from_this<Log::Impl> {
       is_first = !std::exchange(is_draining, true);
     }
     if (is_first) {
-      host.post([weak = weak_from_this()] {
+      host.post_gathered([weak = weak_from_this()] {
         if (auto self = weak.lock()) self->drain();
       });
     }

@@ -33,7 +33,10 @@ Op<Bytes> Log::Impl::propose(Bytes command, const std::optional<replog::CommandK
   const auto verb = pack(command) == replog::Kind::packed ? replog::SessionVerb::packed_command
                                                           : replog::SessionVerb::command;
   if (proposals.push({std::move(command), verb, std::move(promise), with, key})) {
-    on_driver([this](replog::Driver& one) { one.proposals().propose(proposals.take()); });
+    host.post_gathered([weak = weak_from_this()] {
+      const auto self = weak.lock();
+      if (self && self->driver) self->driver->proposals().propose(self->proposals.take());
+    });
   }
   return op;
 }

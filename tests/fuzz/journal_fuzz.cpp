@@ -21,9 +21,10 @@ using namespace cluster::replog::journal;
 
 constexpr std::uint32_t segment_blocks = 8;
 
-std::string good_segment() {
+std::string good_segment(std::uint32_t version) {
   BlockBuffer segment(segment_blocks);
-  SegmentHeader header{.blocks = segment_blocks, .sequence = 3, .nonce = 77, .first_group = 10};
+  SegmentHeader header{
+      .version = version, .blocks = segment_blocks, .sequence = 3, .nonce = 77, .first_group = 10};
   finish(header, segment.data());
   std::uint32_t block = 1;
   std::uint64_t position = 100;
@@ -35,12 +36,16 @@ std::string good_segment() {
       entries.push_back({Position(position++), {number, NodeId(1)}, {Kind::data, data, number}});
     }
     GroupWriter group;
-    group.begin();
-    for (const LogEntry& entry : entries) group.add(entry);
+    group.begin(version);
+    std::vector<ValueView> views;
+    views.reserve(entries.size());
+    for (const LogEntry& entry : entries) views.emplace_back(entry.value);
+    const EntryGroup run{entries[0].position, entries[0].ballot, ValueGroup::combine(views)};
+    group.add(number == 12 ? EntryGroup{run.first, run.ballot, run.values.plain()} : run);
     group.lay_out();
     GroupHeader made{.nonce = 77, .number = number, .block = block};
     made.state.entries_end = position;
-    group.finish(made);
+    group.finish(made, header.sequence);
     std::copy_n(group.buffer().data(), group.buffer().bytes(),
                 segment.data() + block * block_bytes);
     block += made.blocks;
@@ -48,9 +53,10 @@ std::string good_segment() {
   return std::string(segment.view());
 }
 
-void read_through(const std::string& bytes) {
+void read_through(std::string bytes) {
   auto header = parse_segment_header(bytes);
   if (!header) return;
+  if (header->version > 1) blank_stale_sectors(bytes, header->sequence);
   for (std::uint64_t next_group : {std::uint64_t{0}, std::uint64_t{14}, some_group}) {
     SegmentScan scan = scan_segment(bytes, *header, next_group);
     Index index;
@@ -59,7 +65,7 @@ void read_through(const std::string& bytes) {
       if (group.is_sound()) {
         ByteView view = ByteView(bytes).substr(group.block * block_bytes);
         for (const Row& row : group.rows) {
-          CLUSTER_CHECK(entry_of(row, view.substr(row.offset, row.bytes)).has_value(),
+          CLUSTER_CHECK(entries_of(row, payload_of(group.header, row, view)).has_value(),
                         "what is called sound is");
           CLUSTER_CHECK(row.position >= 100 && row.position < 110, "nothing is made up");
         }
@@ -73,8 +79,8 @@ void read_through(const std::string& bytes) {
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  static const std::string good = good_segment();
-  std::string bytes = good;
+  static const std::vector<std::string> good{good_segment(1), good_segment(2)};
+  std::string bytes = good[size / 3 % 2];
   for (std::size_t at = 0; at + 2 < size && at < 300; at += 3) {
     std::size_t offset = (std::size_t{data[at]} << 8 | data[at + 1]) % bytes.size();
     // A flip of no bits means that the sector was never written.

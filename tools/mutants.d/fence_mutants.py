@@ -19,7 +19,7 @@ MUTANTS = [
     ("a drain stops batches before its deadline", "src/master/controllers/drains/drain_deadlines.cpp",
      "turn.at.wall < deadline", "turn.at.wall == WallTime()", (), COMBINED),
     ("an upload is collected while it awaits its job", "src/master/jobs/upload_collector.cpp",
-     "stored_at > until && ", "stored_at < until && ", (), COMBINED),
+     "stored_at <= used[chunk->name] ||", "stored_at >= used[chunk->name] ||", (), COMBINED),
     ("an upload is collected while its job is in the log", "src/master/jobs/upload_collector.cpp",
      '? "listed" :', '? "confirmed" :', (), ("jobs/task_inputs_test",)),
     ("a size limit admits one more", "src/master/state/size_rules.cpp",

@@ -30,7 +30,7 @@ MUTANTS = [
     ("other shards' unsynced entries take no space", SPACE, "(all - own) / 2", "0 * all", (), SIMULATED),
     ("a follower takes a burst beyond its share", FLOW, "cost() > room) {", "cost() > room && false) {", (), SIMULATED),
     ("a follower learns beyond its share", FLOW, "entries.resize(count);", "", (), SIMULATED),
-    ("a follower refuses the oldest open entries", FLOW, "kept.size()) > needed", "kept.size()) >= needed", (), SIMULATED),
+    ("a follower refuses the oldest open entries", FLOW, "plus(kept) > needed", "plus(kept) >= needed", (), SIMULATED),
     ("a late state is not noticed", FLOW, "if (is_called) lag_", "if (false) lag_", (), SIMULATED),
     ("a late leader keeps leading", FLOW, "is_stalled() || is_late_ ?", "is_stalled() ?", (), SIMULATED),
     ("the leadership circles among late states", FLOW, "lagging_.on_tick_after(lag_as_pause());", "", (), SIMULATED),

@@ -27,6 +27,7 @@ from graph_mutants import MUTANTS as GRAPH_MUTANTS
 from hardware_mutants import MUTANTS as HARDWARE_MUTANTS
 from login_mutants import MUTANTS as LOGIN_MUTANTS
 from migration_mutants import MUTANTS as MIGRATION_MUTANTS
+from run_mutants import MUTANTS as RUN_MUTANTS
 from port_mutants import MUTANTS as PORT_MUTANTS
 from once_mutants import MUTANTS as ONCE_MUTANTS
 from profile_mutants import MUTANTS as PROFILE_MUTANTS
@@ -495,4 +496,5 @@ MUTANTS += DISCOVERY_MUTANTS
 MUTANTS += BATCH_MUTANTS
 MUTANTS += TROUBLE_MUTANTS
 MUTANTS += ONCE_MUTANTS
+MUTANTS += RUN_MUTANTS
 MUTANTS += COPY_MUTANTS

@@ -37,7 +37,7 @@ MUTANTS = [
      "if (counts_bytes && snapshot_size_", "if (false && snapshot_size_", (), MEMORY),
     ("a state machine skips proposals",
      "src/replog/state/state_calls.cpp",
-     "entry.value.kind != Kind::proposal", "true", (), MEMORY),
+     "if (value.kind == Kind::proposal)\n        return needs", "if (false)\n        return needs", (), MEMORY),
     ("a snapshot from before the base is offered",
      "src/replog/protocol/core/core_snapshot.cpp",
      "snapshot_ && snapshot_->end >= end_min", "snapshot_", (), CORE),

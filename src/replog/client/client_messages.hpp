@@ -10,13 +10,15 @@
 #include "cluster/log.hpp"
 #include "cluster/log_host.hpp"
 #include "cluster/result.hpp"
+#include "replog/protocol/session_entry.hpp"
 #include "replog/sessions/query_answer.hpp"
-#include "replog/sessions/session_entry.hpp"
 
 namespace cluster::replog {
 
 // A Welcome states it. A client leaves a member with a lower one.
-inline constexpr std::uint32_t log_client_version = 1;
+inline constexpr std::uint32_t log_client_version = 2;
+inline constexpr std::uint32_t log_client_version_min = 1;
+inline constexpr std::uint32_t log_client_version_of_runs = 2;
 
 struct ClientHello {
   ClusterUid cluster;

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "replog/protocol/run.hpp"
+
 namespace cluster::replog {
 
 ClientProposals::ClientProposals(runtime::Host& host, ClientKnowledge& known)
@@ -34,6 +36,8 @@ void ClientProposals::on_response(std::uint64_t tag, ClientBody response) {
 void ClientProposals::on_left() { proposer_.on_gap(); }
 
 void ClientProposals::submit(std::vector<Bytes> entries, std::uint64_t round) {
+  if (link_.welcome().version < log_client_version_of_runs)
+    entries = split_runs(std::move(entries));
   link_.send({round, ClientPropose{std::move(entries)}});
 }
 

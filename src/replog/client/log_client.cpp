@@ -247,7 +247,7 @@ struct LogClient::Impl : std::enable_shared_from_this<LogClient::Impl> {
   template <class Call>
   void push(runtime::Inbox<Call> Impl::*into, Call one) {
     if (!(this->*into).push(std::move(one))) return;
-    host.post([weak = weak_from_this(), into] {
+    host.post_gathered([weak = weak_from_this(), into] {
       auto self = weak.lock();
       if (self && self->connection) self->connection->call(((*self).*into).take());
     });

@@ -91,7 +91,7 @@ void MemberLink::on_close(runtime::SessionId session, const Error& why) {
 }
 
 void MemberLink::on_welcome(const ClientWelcome& welcome) {
-  if (welcome.version < log_client_version)
+  if (welcome.version < log_client_version_min)
     return lose({Errc::unsupported, outdated_member_refusal(to_string(member_))});
   if (welcome.generation < known_.generation) {
     return lose({Errc::wrong_cluster,

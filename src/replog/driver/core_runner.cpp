@@ -84,14 +84,16 @@ Bytes CoreRunner::encoded(NodeId to, Message&& message) {
     }
     return encode(envelope);
   };
-  const auto* accept = std::get_if<Accept>(&message);
+  auto* accept = std::get_if<Accept>(&message);
   if (accept == nullptr) return encode_it();
+  if (!core_.knows_runs(to)) accept->values = accept->values.plain();
   EncodedAccept wanted{.ballot = accept->ballot,
                        .first = accept->first,
                        .count = accept->values.size(),
-                       .chosen_end = accept->chosen_end};
+                       .chosen_end = accept->chosen_end,
+                       .is_run = accept->values.run() != nullptr};
   for (const ValueView& value : accept->values.views()) {
-    wanted.bytes += value.data.size();
+    wanted.bytes += value.size();
     wanted.withheld += value.is_payload_omitted ? 1 : 0;
   }
   if (last_accept_ != wanted) {

@@ -121,6 +121,7 @@ class CoreRunner {
     std::size_t bytes = 0;     // Bytes of the values: a witness is not sent them whole.
     std::size_t withheld = 0;  // Number of values whose payload is omitted for a witness.
     Position chosen_end;
+    bool is_run = false;
     friend bool operator==(const EncodedAccept&, const EncodedAccept&) = default;
   };
 

@@ -24,15 +24,18 @@ std::uint64_t unapplied_limit(const LogOptions& options, std::uint64_t usual) {
 
 // Keeps the values up to `needed`, and the next ones that fit. Returns false if none is left.
 bool cut_accept(Accept& accept, Position needed, std::uint64_t room) {
-  std::vector<ValueView> kept;
+  std::size_t kept = 0;
   std::uint64_t bytes = 0;
   for (const ValueView& value : accept.values.views()) {
     bytes += value.cost();
-    if (bytes > room && accept.first.plus(kept.size()) > needed) break;
-    kept.push_back(value);
+    if (bytes > room && accept.first.plus(kept) > needed) break;
+    kept += 1;
   }
-  if (kept.empty()) return false;
-  if (kept.size() < accept.values.size()) accept.values = ValueGroup(std::move(kept), Bytes());
+  if (kept == 0) return false;
+  if (kept == accept.values.size()) return true;
+  // A copy does not keep the rest in memory.
+  const ValueGroup part = accept.values.slice(0, kept).plain();
+  accept.values = ValueGroup(std::vector(part.views().begin(), part.views().end()), Bytes());
   return true;
 }
 

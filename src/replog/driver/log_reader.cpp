@@ -52,6 +52,20 @@ Result<std::vector<LogEntry>> LogReader::entries(Position from, Position to,
   return window.range(from, to, bytes_max, next);
 }
 
+Result<std::vector<EntryGroup>> LogReader::groups(Position from, Position to,
+                                                  std::size_t bytes_max) {
+  const EntryCache& window = runner_.core().acceptor().window();
+  to = runner_.core().damage().first_in(from, to);
+  if (from >= window.first() && from < to) return window.groups(from, to, bytes_max);
+  auto stored = entries(from, to, bytes_max);
+  if (!stored) return std::move(stored).error();
+  std::vector<EntryGroup> found;
+  found.reserve(stored->size());
+  for (const LogEntry& entry : *stored)
+    found.push_back({entry.position, entry.ballot, ValueGroup(std::span(&entry.value, 1))});
+  return found;
+}
+
 // Few entries have no term, so the search is short.
 Result<std::optional<std::uint64_t>> LogReader::term_before(Position end) {
   const Core& core = runner_.core();

@@ -18,6 +18,8 @@ class LogReader {
   // Returns entries of every kind, up to the first one that is damaged here; returns nothing if
   // that is the one at `from`.
   Result<std::vector<LogEntry>> entries(Position from, Position to, std::size_t bytes_max);
+  // Does the same, and leaves the entries in memory in their groups.
+  Result<std::vector<EntryGroup>> groups(Position from, Position to, std::size_t bytes_max);
   // Returns the term of the last entry before `end` that has one. Empty if the term is unknown
   // until an entry is repaired.
   Result<std::optional<std::uint64_t>> term_before(Position end);

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "replog/sessions/session_entry.hpp"
+#include "replog/protocol/session_entry.hpp"
 
 namespace cluster::replog {
 

@@ -3,6 +3,8 @@
 #include <string>
 #include <utility>
 
+#include "replog/protocol/run.hpp"
+
 namespace cluster::replog {
 
 void Proposals::propose(std::vector<ProposeCall> calls) {
@@ -38,6 +40,8 @@ std::optional<Error> Proposals::refusal(std::string_view call) const {
 }
 
 void Proposals::append(std::vector<Bytes> entries, std::function<void(const Error&)> on_failed) {
+  const NodeId leader = runner_.status().leadership.leader;
+  if (!runner_.core().knows_runs(leader)) entries = split_runs(std::move(entries));
   Promise<std::vector<Position>> promise;
   promise.op().then([on_failed = std::move(on_failed)](Result<std::vector<Position>> appended) {
     if (!appended) on_failed(appended.error());

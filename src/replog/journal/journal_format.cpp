@@ -41,11 +41,22 @@ Seal seal_of(const SegmentHeader& header) {
   return seal;
 }
 
+ByteView bytes_of_rows(const std::vector<Row>& rows) {
+  return {reinterpret_cast<const char*>(rows.data()), rows.size() * sizeof(Row)};
+}
+
 std::size_t aligned(std::size_t bytes, std::size_t to) { return (bytes + to - 1) / to * to; }
 
 // Returns the size in blocks of a group whose list of zero sectors ends at `bytes`.
-std::size_t blocks_for(std::size_t bytes) {
-  return aligned(bytes + group_header_bytes, block_bytes) / block_bytes;
+std::size_t blocks_for(std::size_t bytes, Layout layout) {
+  const std::size_t per_block = layout.content_per_block();
+  return aligned(bytes + group_header_bytes, per_block) / per_block;
+}
+
+// `block` is the last one of a group.
+std::array<const char*, 2> places_of_copy(const char* block) {
+  const char* without_stamp = block + block_bytes - group_header_bytes;
+  return {without_stamp, without_stamp - stamp_bytes};
 }
 
 std::optional<GroupHeader> checked(const char* at, std::uint64_t nonce,
@@ -54,7 +65,8 @@ std::optional<GroupHeader> checked(const char* at, std::uint64_t nonce,
   std::memcpy(&header, at, sizeof(header));
   if (header.magic != group_magic || header.nonce != nonce) return std::nullopt;
   if (header.checksum != checksum_of(header)) return std::nullopt;
-  std::uint64_t copy_at = std::uint64_t{header.blocks} * block_bytes - group_header_bytes;
+  const std::uint64_t copy_at =
+      header.blocks * layout_of(header).content_per_block() - group_header_bytes;
   bool fits =
       header.block > 0 && header.blocks > 0 && header.block < segment_blocks &&
       header.blocks <= segment_blocks - header.block && rows_end(header) <= header.zeros_at &&
@@ -86,7 +98,9 @@ void BlockBuffer::clear(std::size_t blocks) {
   resize(blocks);
 }
 
-void GroupWriter::begin() {
+void GroupWriter::begin(std::uint32_t version) {
+  has_stamps_ = version > 1;
+  expanded_.clear();
   rows_.clear();
   payloads_.clear();
   zeros_.clear();
@@ -97,14 +111,20 @@ void GroupWriter::add(const LogEntry& entry) {
 }
 
 void GroupWriter::add(const EntryGroup& group) {
+  if (const Value* run = group.values.run(); run != nullptr && has_stamps_) {
+    Row& row = add_entry(group.first, group.ballot, ValueView(*run));
+    row.record = static_cast<std::uint8_t>(RecordKind::run);
+    row.round |= std::uint64_t{group.values.size() - 1} << run_size_shift;
+    return;
+  }
   Position at = group.first;
-  for (const ValueView& value : group.values.views()) {
+  for (const ValueView& value : expanded_.emplace_back(group.values.plain()).views()) {
     add_entry(at, group.ballot, value);
     at = at.next();
   }
 }
 
-inline void GroupWriter::add_entry(Position at, const Ballot& ballot, const ValueView& value) {
+inline Row& GroupWriter::add_entry(Position at, const Ballot& ballot, const ValueView& value) {
   // Both are built in place, because copying fields that were just stored stalls the processor.
   Row& row = rows_.emplace_back();
   row.position = at.value();
@@ -115,6 +135,7 @@ inline void GroupWriter::add_entry(Position at, const Ballot& ballot, const Valu
   row.kind = static_cast<std::uint8_t>(static_cast<std::uint8_t>(value.kind) |
                                        (value.is_payload_omitted ? bare_bit : 0));
   payloads_.emplace_back(value.data.data(), value.data.size());
+  return row;
 }
 
 void GroupWriter::add(RecordKind kind, std::uint64_t number, ByteView payload) {
@@ -134,31 +155,29 @@ std::uint32_t GroupWriter::lay_out() {
   }
   CLUSTER_CHECK(at < std::numeric_limits<std::uint32_t>::max() / 2, "a group has a sane size", at);
   payload_end_ = static_cast<std::uint32_t>(at);
-  fill(blocks_for(at));
-  list_zero_sectors();
-  buffer_.resize(blocks_for(payload_end_ + zeros_.size() * sizeof(std::uint32_t)));
+  const Layout layout(has_stamps_);
+  fill(blocks_for(at, layout));
+  if (!has_stamps_) list_zero_sectors();
+  buffer_.resize(blocks_for(payload_end_ + zeros_.size() * sizeof(std::uint32_t), layout));
   return static_cast<std::uint32_t>(buffer_.blocks());
 }
 
 // Overwrites what the last group left in the buffer, with zeros where this group has no data.
 void GroupWriter::fill(std::size_t blocks) {
   buffer_.resize(blocks);
+  const Layout layout(has_stamps_);
   char* const begin = buffer_.data();
+  const std::array<char, payload_alignment> zeros{};
   std::memset(begin, 0, group_header_bytes);
-  char* at = begin + group_header_bytes;
-  auto lay = [&](const void* from, std::size_t size) {
-    if (size > 0) std::memcpy(at, from, size);
-    at += size;
-  };
-  lay(rows_.data(), rows_.size() * sizeof(Row));
+  layout.write(begin, group_header_bytes, bytes_of_rows(rows_));
   for (std::size_t i = 0; i < rows_.size(); ++i) {
-    lay(payloads_[i].data(), payloads_[i].size());
-    auto end = static_cast<std::size_t>(at - begin);
-    if (end % payload_alignment != 0) std::memset(at, 0, aligned(end, payload_alignment) - end);
-    at = begin + aligned(end, payload_alignment);
+    const std::size_t end = rows_[i].offset + payloads_[i].size();
+    layout.write(begin, rows_[i].offset, payloads_[i]);
+    if (end % payload_alignment != 0)
+      layout.write(begin, end, ByteView(zeros.data(), aligned(end, payload_alignment) - end));
   }
-  CLUSTER_CHECK(at == begin + payload_end_, "payloads lie where their rows say");
-  std::memset(at, 0, buffer_.bytes() - payload_end_);
+  const std::size_t stored_end = layout.stored_offset(payload_end_);
+  std::memset(begin + stored_end, 0, buffer_.bytes() - stored_end);
 }
 
 // A sector that also holds a part of the list or the header's copy may be listed here and not be
@@ -169,11 +188,12 @@ void GroupWriter::list_zero_sectors() {
   }
 }
 
-void GroupWriter::finish(GroupHeader& header) {
+void GroupWriter::finish(GroupHeader& header, std::uint64_t sequence) {
+  header.stamp_size = has_stamps_ ? stamp_bytes : 0;
   header.magic = group_magic;
   header.blocks = static_cast<std::uint32_t>(buffer_.blocks());
   header.rows = static_cast<std::uint32_t>(rows_.size());
-  header.rows_checksum = crc32c(buffer_.view(group_header_bytes, rows_.size() * sizeof(Row)));
+  header.rows_checksum = crc32c(bytes_of_rows(rows_));
   header.zeros_at = payload_end_;
   header.zeros = static_cast<std::uint32_t>(zeros_.size());
   ByteView zeros(reinterpret_cast<const char*>(zeros_.data()), zeros_.size() * sizeof(zeros_[0]));
@@ -182,13 +202,15 @@ void GroupWriter::finish(GroupHeader& header) {
   header.first = 0;
   header.end = 0;
   for (const Row& row : rows_) {
-    if (row.record != static_cast<std::uint8_t>(RecordKind::entry)) continue;
+    if (!row.has_entries()) continue;
     header.first = header.end == 0 ? row.position : std::min(header.first, row.position);
-    header.end = std::max(header.end, row.position + 1);
+    header.end = std::max(header.end, row.position + row.records());
   }
   header.checksum = checksum_of(header);
   std::memcpy(buffer_.data(), &header, sizeof(header));
-  std::memcpy(buffer_.data() + buffer_.bytes() - group_header_bytes, &header, sizeof(header));
+  std::memcpy(buffer_.data() + buffer_.bytes() - header.stamp_size - group_header_bytes, &header,
+              sizeof(header));
+  if (has_stamps_) stamp_sectors(buffer_.span(), header.block, sequence);
 }
 
 void finish(SegmentHeader& header, char* block) {
@@ -228,7 +250,10 @@ std::optional<GroupHeader> parse_group_header(ByteView bytes, std::uint64_t nonc
 std::optional<GroupHeader> parse_group_copy(ByteView last_block, std::uint64_t nonce,
                                             std::uint32_t segment_blocks) {
   if (last_block.size() < block_bytes) return std::nullopt;
-  return checked(last_block.data() + block_bytes - group_header_bytes, nonce, segment_blocks);
+  for (const char* at : places_of_copy(last_block.data())) {
+    if (auto header = checked(at, nonce, segment_blocks)) return header;
+  }
+  return std::nullopt;
 }
 
 std::uint64_t newest_group_in(ByteView segment) {
@@ -236,7 +261,8 @@ std::uint64_t newest_group_in(ByteView segment) {
   std::uint64_t newest = 0;
   for (std::uint32_t block = 1; block < blocks; ++block) {
     const char* begin = segment.data() + std::size_t{block} * block_bytes;
-    for (const char* at : {begin, begin + block_bytes - group_header_bytes}) {
+    const auto copies = places_of_copy(begin);
+    for (const char* at : {begin, copies[0], copies[1]}) {
       GroupHeader seen;
       std::memcpy(&seen, at, sizeof(seen));
       if (seen.magic != group_magic) continue;
@@ -250,8 +276,10 @@ std::uint64_t newest_group_in(ByteView segment) {
 }
 
 std::optional<std::vector<Row>> parse_rows(const GroupHeader& header, ByteView group) {
-  if (group.size() < rows_end(header)) return std::nullopt;
-  ByteView stored = group.substr(group_header_bytes, header.rows * sizeof(Row));
+  const Layout layout = layout_of(header);
+  if (group.size() < layout.stored_size(0, rows_end(header))) return std::nullopt;
+  const std::string stored =
+      layout.read(group.substr(group_header_bytes), group_header_bytes, header.rows * sizeof(Row));
   if (crc32c(stored) != header.rows_checksum) return std::nullopt;
   std::vector<Row> rows(header.rows);
   if (!rows.empty()) std::memcpy(rows.data(), stored.data(), stored.size());
@@ -263,21 +291,31 @@ std::optional<std::vector<Row>> parse_rows(const GroupHeader& header, ByteView g
   return rows;
 }
 
+std::string payload_of(const GroupHeader& header, const Row& row, ByteView group) {
+  const Layout layout = layout_of(header);
+  return layout.read(group.substr(layout.stored_offset(row.offset)), row.offset, row.bytes);
+}
+
 bool is_sound(const Row& row, ByteView payload) {
   return payload.size() == row.bytes && row.checksum == checksum_of(row, payload);
 }
 
-Result<LogEntry> entry_of(const Row& row, ByteView payload) {
-  if (!is_sound(row, payload)) {
-    return Error{Errc::corrupt,
-                 "log entry " + std::to_string(row.position) + ": its checksum does not match"};
-  }
-  return LogEntry{.position = Position(row.position),
-                  .ballot = {.round = row.round, .member = NodeId(row.member)},
-                  .value = {.kind = static_cast<Kind>(row.kind & ~bare_bit),
-                            .data = Bytes(payload),
-                            .term = row.term,
-                            .is_payload_omitted = (row.kind & bare_bit) != 0}};
+Result<EntryGroup> entries_of(const Row& row, std::string payload) {
+  const auto damaged = [&](const char* why) {
+    return Error{Errc::corrupt, "log entry " + std::to_string(row.position) + ": " + why};
+  };
+  if (!is_sound(row, payload)) return damaged("its checksum does not match");
+  const Value value{.kind = static_cast<Kind>(row.kind & ~bare_bit),
+                    .data = Bytes(std::move(payload)),
+                    .term = row.term,
+                    .is_payload_omitted = (row.kind & bare_bit) != 0};
+  auto values =
+      row.is(RecordKind::run) ? ValueGroup::of_run(value) : ValueGroup(std::span(&value, 1));
+  if (!values || values->size() != row.records()) return damaged("its run is malformed");
+  const std::uint64_t round = row.is(RecordKind::run) ? row.round & round_max : row.round;
+  return EntryGroup{.first = Position(row.position),
+                    .ballot = {.round = round, .member = NodeId(row.member)},
+                    .values = *std::move(values)};
 }
 
 bool is_zero(ByteView bytes) {
@@ -297,6 +335,7 @@ bool has_unwritten_sector(const GroupHeader& header, ByteView group) {
     std::size_t begin = sector * sector_bytes;
     std::size_t end = begin + sector_bytes;
     if (!is_zero(group.substr(begin, sector_bytes))) continue;
+    if (header.stamp_size != 0) return true;
     bool is_padding = begin >= zeros_end && end <= group.size() - group_header_bytes;
     if (is_padding) continue;
     // Payload may be zero on purpose. Only the list tells which of its sectors are, and the list

@@ -1,4 +1,4 @@
-// The byte layout of a journal's segments. The tables are in docs/internals/journal.md.
+// The byte layout of a journal's segments. The tables are in docs/PROTOCOL.md.
 //
 // A segment is a file of blocks. Block 0 identifies the segment; groups follow. A group is what one
 // commit made durable: a header, a row for each record, the payloads, and a copy of the header at
@@ -12,16 +12,17 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <span>
+#include <string>
 #include <vector>
 
 #include "cluster/types.hpp"
+#include "replog/journal/journal_stamps.hpp"
 #include "replog/storage/store.hpp"
 
 namespace cluster::replog::journal {
 
-inline constexpr std::size_t block_bytes = 4096;  // Blocks are written whole.
-inline constexpr std::size_t sector_bytes = 512;  // A sector reaches the disk whole or not at all.
-inline constexpr std::uint32_t format_version = 1;
+inline constexpr std::uint32_t format_version = 2;  // Format 1 has neither stamps nor runs.
 
 // The sum of all changes up to a group, apart from the entries. Part of every group's header.
 struct State {
@@ -67,12 +68,14 @@ struct GroupHeader {
   std::uint32_t blocks = 0;
   std::uint32_t rows = 0;
   std::uint32_t rows_checksum = 0;
-  std::uint32_t zeros_at = 0;  // Byte offset of the list of sectors that are all zero on purpose.
-  std::uint32_t zeros = 0;     // Length of that list.
+  // The end of the payloads. Without stamps, a list of the sectors that are zero on purpose
+  // follows.
+  std::uint32_t zeros_at = 0;
+  std::uint32_t zeros = 0;  // Length of that list.
   std::uint32_t zeros_checksum = 0;
   std::uint32_t previous_checksum = 0;  // Checksum of the previous group's header.
   std::uint32_t previous_blocks = 0;    // 0: the previous group is in another segment.
-  std::uint32_t unused = 0;
+  std::uint32_t stamp_size = 0;         // Each sector ends with a stamp of this size.
   std::uint64_t first = 0;  // All positions of entries lie in [first, end); 0, 0 without entries.
   std::uint64_t end = 0;
   std::uint64_t previous_first = 0;  // The same range for the previous group.
@@ -89,11 +92,16 @@ enum class RecordKind : std::uint8_t {
   entry = 0,
   configuration = 1,  // The payload is the encoded configuration.
   catalog = 2,        // The payload is the index of the previous segment (`Extent`s).
+  run = 3,            // The payload is the data of a run, which has several entries.
 };
+
+inline constexpr int run_size_shift = 48;
+static_assert(round_max >> run_size_shift == 0);
 
 struct Row {
   // For an entry: its position; for a catalog: the segment that it describes; otherwise 0.
   std::uint64_t position = 0;
+  // In a run, the bits from `run_size_shift` on count the entries after the first.
   std::uint64_t round = 0;
   std::uint64_t term = 0;
   std::uint16_t member = 0;
@@ -101,8 +109,16 @@ struct Row {
   // The low 7 bits are the kind; the highest bit is set if the payload is omitted.
   std::uint8_t kind = 0;
   std::uint32_t bytes = 0;
-  std::uint32_t offset = 0;    // Offset of the payload from the beginning of the group.
+  std::uint32_t offset = 0;    // Offset of the payload in the content of the group.
   std::uint32_t checksum = 0;  // crc32c of this row up to here, followed by the payload.
+
+  bool is(RecordKind which) const { return record == static_cast<std::uint8_t>(which); }
+  bool has_entries() const { return is(RecordKind::entry) || is(RecordKind::run); }
+  // The index counts each entry of a run like a record.
+  std::uint32_t records() const {
+    return is(RecordKind::run) ? static_cast<std::uint32_t>(round >> run_size_shift) + 1 : 1;
+  }
+  PositionRange positions() const { return {Position(position), Position(position + records())}; }
 };
 static_assert(sizeof(Row) == 40);
 
@@ -120,6 +136,7 @@ class BlockBuffer {
   const char* data() const { return data_.get(); }
   std::size_t blocks() const { return blocks_; }
   std::size_t bytes() const { return blocks_ * block_bytes; }
+  std::span<char> span() { return {data_.get(), bytes()}; }
   ByteView view() const { return {data_.get(), bytes()}; }
   ByteView view(std::size_t offset, std::size_t size) const { return view().substr(offset, size); }
 
@@ -135,7 +152,7 @@ class BlockBuffer {
 // Builds a group in a buffer. The header is written last, when the group's place is known.
 class GroupWriter {
  public:
-  void begin();
+  void begin(std::uint32_t version);
   // The data must live until `lay_out`.
   void add(const LogEntry&);
   void add(const EntryGroup&);
@@ -143,16 +160,18 @@ class GroupWriter {
   // Call this after the last record. Returns the number of blocks that the group takes.
   std::uint32_t lay_out();
   // Takes number, nonce, block, previous group and state from `header`, and fills in the rest.
-  void finish(GroupHeader& header);
+  void finish(GroupHeader& header, std::uint64_t sequence);
 
   const std::vector<Row>& rows() const { return rows_; }
   const BlockBuffer& buffer() const { return buffer_; }
 
  private:
-  void add_entry(Position, const Ballot&, const ValueView&);
+  Row& add_entry(Position, const Ballot&, const ValueView&);
   void fill(std::size_t blocks);
   void list_zero_sectors();
 
+  bool has_stamps_ = false;
+  std::vector<ValueGroup> expanded_;  // Holds the entries of runs that are written one by one.
   std::vector<Row> rows_;
   std::vector<ByteView> payloads_;
   std::vector<std::uint32_t> zeros_;
@@ -175,14 +194,17 @@ std::optional<GroupHeader> parse_group_header(ByteView bytes, std::uint64_t nonc
 std::optional<GroupHeader> parse_group_copy(ByteView last_block, std::uint64_t nonce,
                                             std::uint32_t segment_blocks);
 // For a segment whose block 0 is unreadable: returns the number of the newest group with a sound
-// header or copy, or 0 if there is none. Ready segments hold zeros, so such a group was written
-// during this use of the segment.
+// header or copy, or 0 if there is none. Stale sectors must be blanked, so that such a group was
+// written during this use of the segment.
 std::uint64_t newest_group_in(ByteView segment);
 // `group` must contain at least the header and the rows. Returns nothing if the rows are damaged.
 std::optional<std::vector<Row>> parse_rows(const GroupHeader&, ByteView group);
+std::string payload_of(const GroupHeader&, const Row&, ByteView group);  // Takes the whole group.
 bool is_sound(const Row&, ByteView payload);
-// Fails with `corrupt` if the entry is damaged.
-Result<LogEntry> entry_of(const Row&, ByteView payload);
+// Fails with `corrupt` if the entries are damaged.
+Result<EntryGroup> entries_of(const Row&, std::string payload);
+
+inline Layout layout_of(const GroupHeader& header) { return Layout(header.stamp_size != 0); }
 
 inline std::size_t rows_end(const GroupHeader& header) {
   return group_header_bytes + header.rows * sizeof(Row);

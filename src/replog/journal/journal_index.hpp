@@ -19,10 +19,10 @@ struct Extent {
   std::uint32_t segment = 0;
   std::uint32_t block = 0;   // Block of the group that holds the first position.
   std::uint32_t blocks = 0;  // Size of each group.
-  std::uint32_t record = 0;  // Row of the first position in its group.
+  std::uint32_t record = 0;  // Record of the first position in its group: see `Row::records`.
   std::uint32_t shape = 0;
 
-  // The positions are consecutive rows of one group.
+  // The positions are consecutive records of one group.
   static constexpr std::uint32_t one_group = 0;
   // The positions are the same row of consecutive groups.
   static constexpr std::uint32_t one_each = 1;

@@ -109,10 +109,10 @@ void Keeper::run() {
   }
 }
 
-void Keeper::give_back(std::uint64_t sequence, std::uint64_t bytes) {
+void Keeper::give_back(std::uint64_t sequence, std::uint64_t bytes, bool is_reusable) {
   {
     std::lock_guard lock(mutex_);
-    old_.push_back({sequence, bytes});
+    old_.push_back({sequence, bytes, is_reusable});
   }
   prepare();
 }
@@ -208,6 +208,7 @@ Result<void> Keeper::step() {
   if (old) return retire(*old);
   if (!making_) return begin_making();
   if (making_->zeroed == making_->bytes) return finish_making();
+  if (making_->is_reusable) return zero_header(*making_);
   if (can_clear_ && is_outrun(*making_)) return clear(*making_);
   return zero_some(*making_);
 }
@@ -233,6 +234,7 @@ Result<void> Keeper::retire(Old old) {
   std::lock_guard lock(mutex_);
   if (is_kept) {
     spares_.push_back(spare);
+    if (old.is_reusable) reusable_.insert(spare);
   } else {
     bytes_ -= old.bytes;
     // Without the own thread, nothing would notice that the log has become idle.
@@ -262,6 +264,7 @@ void Keeper::delete_surplus_spares() {
     if (!folder_.remove(name)) return;
     lock.lock();
     spares_.pop_back();
+    reusable_.erase(name);
     bytes_ -= size;
   }
 }
@@ -298,6 +301,7 @@ Result<void> Keeper::begin_making() {
     std::lock_guard lock(mutex_);
     if (!spares_.empty()) {
       making.name = spares_.back();
+      making.is_reusable = reusable_.erase(making.name) != 0;
       spares_.pop_back();
     } else if (bytes_ + making.bytes > options_.bytes_max) {
       return Error{Errc::disk_full,
@@ -355,6 +359,12 @@ Result<void> Keeper::zero_some(Making& making) {
   return give_up(zeroed.error());
 }
 
+Result<void> Keeper::zero_header(Making& making) {
+  if (auto zeroed = zero(*making.file, 0, block_bytes); !zeroed) return give_up(zeroed.error());
+  making.zeroed = making.bytes;
+  return {};
+}
+
 Result<void> Keeper::clear(Making& making) {
   auto cleared = making.file->clear(making.bytes);
   if (cleared) {
@@ -378,7 +388,7 @@ Result<void> Keeper::give_up(Error why) {
 }
 
 Result<void> Keeper::finish_making() {
-  CLUSTER_CHECK(making_ && making_->zeroed == making_->bytes, "a ready segment is all zero");
+  CLUSTER_CHECK(making_ && making_->zeroed == making_->bytes, "a ready segment is prepared whole");
   Making making = *std::move(making_);
   making_.reset();
   auto done = making.file->sync();

@@ -1,8 +1,9 @@
-// Prepares files for future segments, zeroed and durable under their names, and recycles those that
-// are no longer needed.
+// Prepares files for future segments, durable under their names, and recycles those that are no
+// longer needed.
 //
-// Zeroed files make a sync cheap (the blocks are allocated, so only data is written) and
-// distinguish a torn write from damage. The zeros are written ahead of need in small pieces: by the
+// A ready file has been written once, so a sync writes only data. Each of its sectors is zero or
+// has the stamp of an older segment, which distinguishes a torn write from damage. So a file with
+// stamps only loses its header. Other files are zeroed ahead of need in small pieces: by the
 // keeper's own thread, or through `prepare_on`, or, without either, inside `committed` in
 // proportion to the committed bytes. If the log fills segments faster than that, writing everything
 // twice would halve the disk's rate. The file system then clears the next few segments instead, and
@@ -24,6 +25,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <thread>
 
 #include "cluster/op.hpp"
@@ -53,10 +55,11 @@ class Keeper {
          std::vector<std::string> spares);
   ~Keeper();
 
-  // Returns the file of the next segment, all zero, with at least `bytes`. Waits only if none is
+  // Returns the file of the next segment, with at least `bytes`. Waits only if none is
   // ready. If there is no room for a whole segment, the file is smaller.
   Result<std::shared_ptr<File>> take(std::uint64_t sequence, std::uint64_t bytes);
-  void give_back(std::uint64_t sequence, std::uint64_t bytes);
+  // `is_reusable`: see `Segment`.
+  void give_back(std::uint64_t sequence, std::uint64_t bytes, bool is_reusable = false);
   // Reports a commit of this many bytes. `is_filling`: the present segment is full enough to
   // prepare the next one.
   void committed(std::uint64_t bytes, bool is_filling);
@@ -70,10 +73,12 @@ class Keeper {
     std::shared_ptr<File> file;
     std::uint64_t bytes = 0;
     std::uint64_t zeroed = 0;
+    bool is_reusable = false;
   };
   struct Old {
     std::uint64_t sequence;
     std::uint64_t bytes;
+    bool is_reusable;
   };
 
   void run();
@@ -89,6 +94,7 @@ class Keeper {
   Result<void> begin_making();
   Result<void> make_something(std::uint64_t bytes);
   Result<void> zero_some(Making&);
+  Result<void> zero_header(Making&);
   Result<void> clear(Making&);
   Result<void> give_up(Error);
   bool is_outrun(const Making&) const;
@@ -115,6 +121,7 @@ class Keeper {
   std::condition_variable stop_;
   std::deque<std::uint64_t> ready_;  // Guarded by `mutex_`, like all below.
   std::vector<std::string> spares_;
+  std::set<std::string> reusable_;  // Names of spares.
   SparePolicy spare_policy_;
   std::deque<Old> old_;
   std::uint64_t bytes_ = 0;

@@ -1,6 +1,7 @@
 #include "replog/journal/journal_reader.hpp"
 
 #include <algorithm>
+#include <string>
 
 namespace cluster::replog::journal {
 namespace {
@@ -8,6 +9,10 @@ namespace {
 constexpr std::size_t window_blocks = 64;
 constexpr std::size_t ahead_blocks_min = 4;
 constexpr std::size_t ahead_blocks_max = 512;
+
+Error unreadable_entry(std::uint64_t position) {
+  return {Errc::corrupt, "log entry " + std::to_string(position) + " cannot be read"};
+}
 
 }  // namespace
 
@@ -56,6 +61,8 @@ bool EntryReader::load(std::uint32_t block, std::uint32_t blocks, std::uint32_t 
   group_blocks_ = blocks;
   written_end_ = written_end;
   rows_.clear();
+  record_ends_.clear();
+  row_ = nullptr;
   std::optional<GroupHeader> header;
   if (block != 0 && blocks != 0 && block < blocks_ && blocks <= blocks_ - block) {
     if (auto begin = bytes(0, block_bytes)) header = parse_group_header(*begin, nonce_, blocks_);
@@ -65,10 +72,13 @@ bool EntryReader::load(std::uint32_t block, std::uint32_t blocks, std::uint32_t 
     }
   }
   if (header && header->block == block && header->blocks == blocks) {
-    auto head = bytes(0, rows_end(*header));
+    layout_ = layout_of(*header);
+    auto head = bytes(0, layout_.stored_size(0, rows_end(*header)));
     auto rows = head ? parse_rows(*header, *head) : std::nullopt;
     if (rows) {
       rows_ = *std::move(rows);
+      std::uint32_t end = 0;
+      for (const Row& row : rows_) record_ends_.push_back(end += row.records());
       return true;
     }
   }
@@ -76,21 +86,26 @@ bool EntryReader::load(std::uint32_t block, std::uint32_t blocks, std::uint32_t 
   return false;
 }
 
-const Row* EntryReader::row(std::uint32_t index, Position at) const {
-  if (index >= rows_.size() || rows_[index].position != at.value() ||
-      rows_[index].record != static_cast<std::uint8_t>(RecordKind::entry)) {
-    return nullptr;
-  }
-  return &rows_[index];
+Result<EntryGroup> EntryReader::read_row(const Row& row) {
+  const auto stored =
+      bytes(layout_.stored_offset(row.offset), layout_.stored_size(row.offset, row.bytes));
+  if (!stored) return unreadable_entry(row.position);
+  return entries_of(row, layout_.read(*stored, row.offset, row.bytes));
 }
 
 Result<LogEntry> EntryReader::entry(std::uint32_t index, Position at) {
-  const Row* found = row(index, at);
-  auto payload = found != nullptr ? bytes(found->offset, found->bytes) : std::nullopt;
-  if (!payload) {
-    return Error{Errc::corrupt, "log entry " + std::to_string(at.value()) + " cannot be read"};
-  }
-  return entry_of(*found, *payload);
+  const auto end = std::ranges::upper_bound(record_ends_, index);
+  if (end == record_ends_.end()) return unreadable_entry(at.value());
+  const Row& row = rows_[static_cast<std::size_t>(end - record_ends_.begin())];
+  if (!row.has_entries() || at.plus(*end - index) != row.positions().end)
+    return unreadable_entry(at.value());
+  if (std::exchange(row_, &row) != &row) entries_ = read_row(row);
+  if (!entries_) return entries_.error();
+  LogEntry found = entries_->entry(at);
+  // Whoever keeps one entry should not keep its whole run in memory.
+  if (row.is(RecordKind::run) && found.value.kind == Kind::data)
+    found.value.data = Bytes(found.value.data.view());
+  return found;
 }
 
 }  // namespace cluster::replog::journal

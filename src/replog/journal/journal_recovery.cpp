@@ -73,9 +73,9 @@ class JournalReader {
 
   Result<void> check_header(std::uint64_t sequence, const SegmentHeader& header) const {
     const std::string path = folder_.path(segment_name(sequence));
-    if (header.version != format_version) {
+    if (header.version == 0 || header.version > format_version) {
       return Error{Errc::unsupported, path + " is of format " + std::to_string(header.version) +
-                                          "; this program knows format " +
+                                          "; this program knows formats up to " +
                                           std::to_string(format_version)};
     }
     const Identity& mine = options_.identity;  // An incarnation of 0 accepts any.
@@ -131,6 +131,12 @@ class JournalReader {
   }
 
   Result<void> read_whole(const OpenedSegment& opened, const SegmentHeader& header) {
+    auto read = read_blocks(opened, header);
+    if (read && header.version > 1) blank_stale_sectors(bytes_.span(), header.sequence);
+    return read;
+  }
+
+  Result<void> read_blocks(const OpenedSegment& opened, const SegmentHeader& header) {
     std::uint64_t size =
         std::min<std::uint64_t>(std::uint64_t{header.blocks} * block_bytes, opened.file->size());
     bytes_.clear(size / block_bytes);
@@ -191,7 +197,9 @@ class JournalReader {
     for (auto group = scan.groups.rbegin(); group != scan.groups.rend(); ++group) {
       for (const Row& row : group->rows) {
         if (row.record != static_cast<std::uint8_t>(RecordKind::configuration)) continue;
-        ByteView payload = segment.substr(group->block * block_bytes + row.offset, row.bytes);
+        const std::string stored =
+            payload_of(group->header, row, segment.substr(group->block * block_bytes));
+        const ByteView payload = stored;
         if (payload.size() == recovery_.state.configuration_bytes &&
             crc32c(payload) == recovery_.state.configuration_checksum) {
           recovery_.configuration = Bytes(payload);
@@ -253,8 +261,7 @@ class JournalReader {
              extent.block < group.block + group.blocks && !extent.damaged();
     };
     PositionRange range = group.has_rows || !group.is_exact ? anything() : group.positions;
-    std::vector<std::uint64_t> damaged;
-    for (std::uint32_t i : group.damaged_rows) damaged.push_back(group.rows[i].position);
+    const std::vector<PositionRange> damaged = group.damaged_entries();
     for (Position at = range.first; at < range.end;) {
       Extent extent = recovery_.index.find(at, range.end);
       if (extent.count == 0) break;
@@ -266,9 +273,11 @@ class JournalReader {
       at = Position(extent.end());
       if (!is_in(extent)) continue;
       for (Position each(extent.first); each < at; each = each.next()) {
-        bool is_lost = !group.has_rows ||
-                       std::find(damaged.begin(), damaged.end(), each.value()) != damaged.end();
-        if (is_lost) held.push_back({each, each.next()});
+        const auto has_it = [&](const PositionRange& one) {
+          return one.first <= each && each < one.end;
+        };
+        if (!group.has_rows || std::ranges::any_of(damaged, has_it))
+          held.push_back({each, each.next()});
       }
     }
     for (const PositionRange& lost : held) {
@@ -297,7 +306,8 @@ class JournalReader {
     if (!rows) return none;
     std::optional<std::vector<Extent>> extents;
     for (const Row& row : *rows) {
-      ByteView payload = group.view(row.offset, row.bytes);
+      const std::string stored = payload_of(*header, row, group.view());
+      const ByteView payload = stored;
       if (!is_sound(row, payload)) continue;
       if (row.record == static_cast<std::uint8_t>(RecordKind::catalog) &&
           row.position == sequence && payload.size() % sizeof(Extent) == 0) {
@@ -342,11 +352,7 @@ class JournalReader {
     for (const FoundGroup& group : scan.groups) {
       put_group(recovery_.index, group, static_cast<std::uint32_t>(segment.sequence), anything());
       widen(segment.positions, group);
-      std::vector<PositionRange> held;
-      for (std::uint32_t i : group.damaged_rows) {
-        Position at(group.rows[i].position);
-        if (at) held.push_back({at, at.next()});
-      }
+      std::vector<PositionRange> held = group.damaged_entries();
       if (!group.has_rows) held.push_back(group.is_exact ? group.positions : anything());
       note(segment, group, std::move(held));
     }
@@ -394,6 +400,7 @@ class JournalReader {
       bytes_.clear(opened.file->size() / block_bytes);
       auto got = opened.file->read_disk(0, bytes_.data(), bytes_.bytes());
       if (!got) return std::move(got).error();
+      blank_stale_sectors(bytes_.span(), sequence);
       if (is_zero(bytes_.view())) continue;
       const std::uint64_t torn_end = sequence == last_ + 1 ? recovery_.last.number + 2 : 0;
       if (newest_group_in(bytes_.view()) > torn_end) {

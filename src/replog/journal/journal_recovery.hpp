@@ -15,6 +15,8 @@ struct Segment {
   std::shared_ptr<File> file;
   PositionRange positions{};      // Contains the positions of all its entries; empty: unknown.
   std::uint32_t written_end = 0;  // All groups before this block are durable.
+  // It has stamps and no known damage, so its file can be used again without zeroing.
+  bool is_reusable = false;
 };
 
 // A part of the journal that is damaged.

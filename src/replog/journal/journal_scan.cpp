@@ -1,6 +1,7 @@
 #include "replog/journal/journal_scan.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace cluster::replog::journal {
 namespace {
@@ -81,7 +82,7 @@ class Scanner {
       found.rows = *std::move(rows);
       for (std::uint32_t i = 0; i < found.rows.size(); ++i) {
         const Row& row = found.rows[i];
-        if (!is_sound(row, group.substr(row.offset, row.bytes))) found.damaged_rows.push_back(i);
+        if (!is_sound(row, payload_of(header, row, group))) found.damaged_rows.push_back(i);
       }
       if (!found.damaged_rows.empty()) found.damage = "a payload does not match its checksum";
     } else {
@@ -123,7 +124,10 @@ class Scanner {
       bool was_begun = !is_zero(block_view(scan_.end_block).substr(0, sector_bytes));
       scan_.ending = was_begun ? Ending::uncertain : Ending::torn;
     }
-    if (whole < header_.groups_at_once && scan_.ending != Ending::uncertain) {
+    // Sectors reach the disk in any order, so the last group of that write may be whole.
+    const bool is_start_torn = whole > 0 && whole == header_.groups_at_once &&
+                               scan_.dirty_end == 0 && is_torn(scan_.groups.front());
+    if ((whole < header_.groups_at_once || is_start_torn) && scan_.ending != Ending::uncertain) {
       scan_.ending = Ending::unused;
     }
   }
@@ -151,6 +155,14 @@ class Scanner {
 
 }  // namespace
 
+std::vector<PositionRange> FoundGroup::damaged_entries() const {
+  std::vector<PositionRange> lost;
+  for (const std::uint32_t index : damaged_rows) {
+    if (rows[index].has_entries()) lost.push_back(rows[index].positions());
+  }
+  return lost;
+}
+
 SegmentScan scan_segment(ByteView segment, const SegmentHeader& header, std::uint64_t next_group) {
   return Scanner(segment, header).run(next_group);
 }
@@ -158,18 +170,20 @@ SegmentScan scan_segment(ByteView segment, const SegmentHeader& header, std::uin
 std::vector<Extent> extents_of(const std::vector<Row>& rows, std::uint32_t segment,
                                std::uint32_t block, std::uint32_t blocks) {
   std::vector<Extent> extents;
-  for (std::uint32_t i = 0; i < rows.size(); ++i) {
-    if (rows[i].record != static_cast<std::uint8_t>(RecordKind::entry)) continue;
-    if (!extents.empty() && extents.back().end() == rows[i].position &&
-        extents.back().record + extents.back().count == i) {
-      extents.back().count += 1;
+  std::uint32_t end = 0;
+  for (const Row& row : rows) {
+    const std::uint32_t record = std::exchange(end, end + row.records());
+    if (!row.has_entries()) continue;
+    if (!extents.empty() && extents.back().end() == row.position &&
+        extents.back().record + extents.back().count == record) {
+      extents.back().count += row.records();
     } else {
-      extents.push_back({.first = rows[i].position,
-                         .count = 1,
+      extents.push_back({.first = row.position,
+                         .count = row.records(),
                          .segment = segment,
                          .block = block,
                          .blocks = blocks,
-                         .record = i});
+                         .record = record});
     }
   }
   return extents;
@@ -180,11 +194,8 @@ void put_group(Index& index, const FoundGroup& group, std::uint32_t segment, Pos
     for (const Extent& extent : extents_of(group.rows, segment, group.block, group.blocks)) {
       index.put(extent);
     }
-    for (std::uint32_t i : group.damaged_rows) {
-      Position at(group.rows[i].position);
-      if (group.rows[i].record != static_cast<std::uint8_t>(RecordKind::entry)) continue;
-      index.put_damaged({at, at.next()}, segment, group.block, group.blocks);
-    }
+    for (const PositionRange& lost : group.damaged_entries())
+      index.put_damaged(lost, segment, group.block, group.blocks);
     return;
   }
   index.put_damaged(group.is_exact ? group.positions : all, segment, group.block, group.blocks);

@@ -4,8 +4,9 @@
 // The rule that keeps recovery safe (after Alagappan et al., Protocol-Aware Recovery for
 // Consensus-Based Storage, FAST 2018): only data that provably was never durable is cut off.
 // Unreadable data before a later group is damage. At the very end, a group counts as torn only if
-// one of its sectors still holds the zeros that the segment was prepared with. Otherwise it was
-// written whole and may have been acknowledged, so its unreadable parts are damage too.
+// one of its sectors is zero: it was prepared so, or it is stale and the caller has blanked it.
+// Otherwise the group was written whole and may have been acknowledged, so its unreadable parts are
+// damage too.
 //
 // Pure: the fuzz target calls it directly.
 #pragma once
@@ -31,6 +32,7 @@ struct FoundGroup {
   std::string damage;  // A description for people; empty: the group is sound.
 
   bool is_sound() const { return damage.empty(); }
+  std::vector<PositionRange> damaged_entries() const;  // Those of `damaged_rows`.
 };
 
 enum class Ending : std::uint8_t {

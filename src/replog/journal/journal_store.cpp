@@ -1,6 +1,7 @@
 #include "replog/journal/journal_store.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <mutex>
 #include <utility>
 
@@ -48,6 +49,7 @@ class JournalStore final : public Store {
   }
   StoreUsage usage() const override { return {keeper_->bytes(), options_.bytes_max}; }
   void advise_room(std::uint64_t bytes) const override { keeper_->advise_room(bytes); }
+  void allow_newest_format() override { next_version_ = format_version; }
   std::uint64_t space(Position first, Position end) const override {
     return view_.space(first, end);
   }
@@ -56,10 +58,10 @@ class JournalStore final : public Store {
   Result<void> clean(Recovery&);
   Result<void> wipe(File&, std::uint64_t from, std::uint64_t to);
   Result<void> make_first();
-  Result<void> start_segment(GroupWriter* group, GroupHeader* header);
+  Result<void> start_segment(std::uint32_t version, GroupWriter* group, GroupHeader* header);
   Result<void> seal_full_segments();
-  void gather(const std::vector<Change>&);
-  Result<void> write_group(GroupHeader&);
+  void gather(const std::vector<Change>&, std::uint32_t version);
+  Result<void> write_group(const std::vector<Change>&, GroupHeader&);
   void place(GroupHeader&, std::uint32_t block, std::uint64_t nonce) const;
   void publish(const GroupHeader&);
   void retire_segments();
@@ -70,6 +72,7 @@ class JournalStore final : public Store {
   JournalOptions options_;
   Random random_;
   std::unique_ptr<Keeper> keeper_;
+  std::atomic<std::uint32_t> next_version_ = 0;  // The format of the next segment.
 
   // Used only by the thread that commits.
   std::optional<Error> failure_;
@@ -122,6 +125,7 @@ Result<void> JournalStore::open(bool is_new) {
   contents_.configuration = recovered->configuration;
   unsealed_ = std::move(recovered->unsealed);
   if (auto sealed = seal_full_segments(); !sealed) return sealed;
+  next_version_ = is_new ? options_.version : unsealed_.back().version;
   last_ = recovered->last;
   end_block_ = recovered->end_block;
   oldest_needed_ = contents_.state.oldest_segment;
@@ -187,7 +191,7 @@ Result<void> JournalStore::wipe(File& file, std::uint64_t from, std::uint64_t to
 
 Result<void> JournalStore::make_first() {
   next_ = contents_.state;
-  if (auto started = start_segment(nullptr, nullptr); !started) return started;
+  if (auto started = start_segment(next_version_, nullptr, nullptr); !started) return started;
   return directory_ ? directory_->make_identity() : Result<void>{};
 }
 
@@ -203,12 +207,13 @@ void JournalStore::place(GroupHeader& header, std::uint32_t block, std::uint64_t
 
 // Starts a segment, which begins with the index of the previous one and the configuration. They,
 // the segment's header and the group that found no more room (if any) are one write.
-Result<void> JournalStore::start_segment(GroupWriter* group, GroupHeader* header) {
+Result<void> JournalStore::start_segment(std::uint32_t version, GroupWriter* group,
+                                         GroupHeader* header) {
   CLUSTER_CHECK((group == nullptr) == contents_.segments.empty(),
                 "only the first segment begins without a commit");
   const std::uint64_t sequence =
       contents_.segments.empty() ? 1 : contents_.segments.rbegin()->first + 1;
-  head_.begin();
+  head_.begin(version);
   std::vector<Extent> extents;
   if (!contents_.segments.empty()) {
     const Segment& sealed = contents_.segments.rbegin()->second;
@@ -226,7 +231,8 @@ Result<void> JournalStore::start_segment(GroupWriter* group, GroupHeader* header
   auto file = keeper_->take(sequence, blocks * block_bytes);
   if (!file) return std::move(file).error();
 
-  SegmentHeader segment{.blocks = static_cast<std::uint32_t>((*file)->size() / block_bytes),
+  SegmentHeader segment{.version = version,
+                        .blocks = static_cast<std::uint32_t>((*file)->size() / block_bytes),
                         .sequence = sequence,
                         .nonce = random_.next() | 1,
                         .cluster = identity_.cluster.value(),
@@ -240,12 +246,12 @@ Result<void> JournalStore::start_segment(GroupWriter* group, GroupHeader* header
   GroupHeader first;
   place(first, 1, segment.nonce);
   first.state = contents_.state;
-  head_.finish(first);
+  head_.finish(first, sequence);
   std::copy_n(head_.buffer().data(), head_.buffer().bytes(), start_.data() + block_bytes);
   last_ = {first.number, first.checksum, first.blocks, 0, 0};
   if (group != nullptr) {
     place(*header, 1 + head_blocks, segment.nonce);
-    group->finish(*header);
+    group->finish(*header, sequence);
     std::copy_n(group->buffer().data(), group->buffer().bytes(),
                 start_.data() + (1 + head_blocks) * block_bytes);
   }
@@ -258,7 +264,8 @@ Result<void> JournalStore::start_segment(GroupWriter* group, GroupHeader* header
                                   .blocks = segment.blocks,
                                   .file = *std::move(file),
                                   .positions = {},
-                                  .written_end = 1 + head_blocks};
+                                  .written_end = 1 + head_blocks,
+                                  .is_reusable = version > 1};
   end_block_ = 1 + head_blocks;
   return {};
 }
@@ -280,8 +287,8 @@ Result<void> JournalStore::seal_full_segments() {
   return {};
 }
 
-// Converts `changes` to rows in `group_` and the state after them.
-void JournalStore::gather(const std::vector<Change>& changes) {
+// Converts `changes` to `group_` and the state after them.
+void JournalStore::gather(const std::vector<Change>& changes, std::uint32_t version) {
   struct Gather {
     JournalStore& store;
     void operator()(const SetPromise& change) {
@@ -316,11 +323,12 @@ void JournalStore::gather(const std::vector<Change>& changes) {
   next_ = contents_.state;
   next_configuration_ = contents_.configuration;
   next_.oldest_segment = oldest_needed_;
-  group_.begin();
+  group_.begin(version);
   for (const Change& change : changes) std::visit(Gather{*this}, change);
   if (!(next_configuration_ == contents_.configuration)) {
     group_.add(RecordKind::configuration, 0, next_configuration_.view());
   }
+  group_.lay_out();
 }
 
 Result<void> JournalStore::commit(const std::vector<Change>& changes) {
@@ -328,11 +336,8 @@ Result<void> JournalStore::commit(const std::vector<Change>& changes) {
     return Error{failure_->code,
                  "the log has stopped since an earlier write failed: " + failure_->context};
   }
-  gather(changes);
   GroupHeader header;
-  header.state = next_;
-  group_.lay_out();
-  if (auto written = write_group(header); !written) {
+  if (auto written = write_group(changes, header); !written) {
     failure_ = written.error();
     return written;
   }
@@ -343,14 +348,18 @@ Result<void> JournalStore::commit(const std::vector<Change>& changes) {
   return {};
 }
 
-Result<void> JournalStore::write_group(GroupHeader& header) {
+Result<void> JournalStore::write_group(const std::vector<Change>& changes, GroupHeader& header) {
   const Segment& active = contents_.segments.rbegin()->second;
+  gather(changes, unsealed_.back().version);
+  header.state = next_;
   const std::size_t blocks = group_.buffer().blocks();
   if (blocks > active.blocks - std::min(end_block_, active.blocks)) {
-    return start_segment(&group_, &header);
+    const std::uint32_t version = next_version_;
+    if (version != unsealed_.back().version) gather(changes, version);
+    return start_segment(version, &group_, &header);
   }
   place(header, end_block_, active.nonce);
-  group_.finish(header);
+  group_.finish(header, active.sequence);
   return active.file->write_durably(std::uint64_t{end_block_} * block_bytes,
                                     group_.buffer().view());
 }
@@ -398,7 +407,8 @@ void JournalStore::retire_segments() {
     }
   }
   for (Segment& segment : old) {
-    keeper_->give_back(segment.sequence, std::uint64_t{segment.blocks} * block_bytes);
+    keeper_->give_back(segment.sequence, std::uint64_t{segment.blocks} * block_bytes,
+                       segment.is_reusable);
   }
 }
 

@@ -8,6 +8,7 @@
 
 #include "cluster/op.hpp"
 #include "replog/journal/journal_files.hpp"
+#include "replog/journal/journal_format.hpp"
 #include "replog/storage/directory.hpp"
 #include "replog/storage/store.hpp"
 
@@ -22,6 +23,8 @@ struct JournalOptions {
   std::function<void(Callback)> prepare_on;
   std::uint64_t seed = 0;            // Seed of the segments' nonces; 0: from the system.
   std::uint64_t reserved_bytes = 0;  // See `LogOptions`.
+  // The format of a new journal. An existing one keeps its own until `allow_newest_format`.
+  std::uint32_t version = journal::format_version;
 };
 
 // Opens or creates the store of an open directory, and keeps the directory. Fails with `corrupt`,

@@ -42,10 +42,14 @@ Result<LogEntry> View::entry_at(const Spot& spot, Position at, Cursor& cursor) c
   return cursor.reader->entry(row_of(spot.extent, at), at);
 }
 
-// Returns whether the entry still belongs there. The segment may have been retired meanwhile.
-bool View::is_still_at(const Spot& spot, Position at) const {
+// Called for an entry that cannot be read. Returns false if its segment was retired meanwhile.
+bool View::confirm_damage(const Spot& spot, Position at) const {
   Spot now = find(at, at.next());
-  return now.extent.count != 0 && now.file == spot.file;
+  if (now.extent.count == 0 || now.file != spot.file) return false;
+  const std::unique_lock lock(contents_.mutex);
+  const auto segment = contents_.segments.find(spot.extent.segment);
+  if (segment != contents_.segments.end()) segment->second.is_reusable = false;
+  return true;
 }
 
 Result<StoredEntries> View::read(Position first, Position end, std::size_t bytes_max) const {
@@ -64,7 +68,7 @@ Result<StoredEntries> View::read(Position first, Position end, std::size_t bytes
          at = at.next()) {
       auto entry = entry_at(spot, at, cursor);
       if (!entry) {
-        if (!is_still_at(spot, at)) break;
+        if (!confirm_damage(spot, at)) break;
         found.damaged = at;
         return found;
       }
@@ -96,7 +100,7 @@ Result<RangeCheck> View::check(Position first, Position end, std::size_t bytes_m
       bytes += sizeof(Row) + (entry ? entry->value.data.size() : 0);
       if (entry) {
         checked.checksum = checksum_value(checked.checksum, *entry);
-      } else if (spot.extent.damaged() || is_still_at(spot, at)) {
+      } else if (spot.extent.damaged() || confirm_damage(spot, at)) {
         checked.damaged.push_back(at);
       } else {
         is_retired = true;

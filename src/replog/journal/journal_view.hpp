@@ -63,7 +63,7 @@ class View {
 
   Spot find(Position at, Position end) const;
   Result<LogEntry> entry_at(const Spot&, Position, Cursor&) const;
-  bool is_still_at(const Spot&, Position) const;
+  bool confirm_damage(const Spot&, Position) const;
   Position window_start(Position chosen_end, std::size_t window_bytes) const;
   Result<void> read_from(Position first, Recovered&);
 

@@ -27,12 +27,26 @@ std::vector<LogEntry> EntryCache::range(Position from, Position to, std::size_t 
   constexpr std::uint64_t reserved_max = 1024;
   entries.reserve(std::min(distance(from, to), reserved_max));
   std::size_t bytes = 0;
-  next = scan(from, to, [&](const EntryGroup& group, Position at, const ValueView& value) {
-    entries.push_back(group.entry(at));
-    bytes += value.cost();
+  const Position examined = scan(from, to, [&](const EntryGroup& group) {
+    for (Position at = group.first; at < group.end() && bytes < bytes_max; at = at.next()) {
+      entries.push_back(group.entry(at));
+      bytes += group.view(at).cost();
+    }
     return bytes < bytes_max;
   });
+  next = bytes < bytes_max ? examined : entries.back().position.next();
   return entries;
+}
+
+std::vector<EntryGroup> EntryCache::groups(Position from, Position to,
+                                           std::size_t bytes_max) const {
+  std::vector<EntryGroup> found;
+  std::size_t bytes = 0;
+  scan(from, to, [&](const EntryGroup& group) {
+    bytes += found.emplace_back(group).values.cost();
+    return bytes < bytes_max;
+  });
+  return found;
 }
 
 void EntryCache::put(const LogEntry& entry) {
@@ -83,8 +97,8 @@ void EntryCache::erase(Position from, Position to) {
 std::uint64_t last_term(const EntryCache& window, Position from, Position to) {
   for (Position at = to; at > from;) {
     at = Position(at.value() - 1);
-    const auto entry = window.find(at);
-    if (entry && entry->value.term != 0) return entry->value.term;
+    const EntryGroup* group = window.group_at(at);
+    if (group != nullptr && group->view(at).term != 0) return group->view(at).term;
   }
   return 0;
 }

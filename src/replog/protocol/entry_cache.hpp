@@ -27,17 +27,18 @@ class EntryCache {
   // first position that was not examined.
   std::vector<LogEntry> range(Position from, Position to, std::size_t bytes_max,
                               Position& next) const;
-  // Calls `f(const EntryGroup&, Position, const ValueView&)` for the entries in [from, to) in
-  // order, while it returns true. Returns the first position that was not examined.
+  // Does the same with groups, and takes each of them whole if it lies in the range.
+  std::vector<EntryGroup> groups(Position from, Position to, std::size_t bytes_max) const;
+  // Calls `f(const EntryGroup&)` for the groups in [from, to), or their parts there, in order,
+  // while it returns true. Returns the first position that was not examined.
   template <class F>
   Position scan(Position from, Position to, F f) const {
-    for (auto it = groups_.upper_bound(from); it != groups_.end() && it->second.first < to; ++it) {
+    for (auto it = groups_.upper_bound(from);
+         from < to && it != groups_.end() && it->second.first < to; ++it) {
       const EntryGroup& group = it->second;
-      const auto views = group.values.views();
       const Position last = std::min(to, it->first);
-      for (Position at = std::max(from, group.first); at < last; at = at.next()) {
-        if (!f(group, at, views[distance(group.first, at)])) return at.next();
-      }
+      const bool is_whole = from <= group.first && last == it->first;
+      if (!(is_whole ? f(group) : f(group.slice(std::max(from, group.first), last)))) return last;
     }
     return std::max(from, to);
   }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "replog/protocol/run.hpp"
+
 namespace cluster::replog {
 namespace {
 
@@ -90,6 +92,14 @@ void LocalAppends::fail_sent(std::string_view why, Effects& effects) {
 void LocalAppends::fail_waiting(const Error& why, Effects& effects) {
   for (const Proposal& proposal : waiting_) effects.now.push_back(AppendFailed{proposal.tag, why});
   waiting_.clear();
+}
+
+void LocalAppends::fail_runs(Effects& effects) {
+  std::erase_if(waiting_, [&](const Proposal& waiting) {
+    if (!is_run(waiting.kind, waiting.data)) return false;
+    effects.now.push_back(AppendFailed{waiting.tag, {Errc::no_leader, "the leader has changed"}});
+    return true;
+  });
 }
 
 void LocalAppends::forget(const std::vector<std::uint64_t>& tags,

@@ -45,6 +45,8 @@ class LocalAppends {
   // Fails the appends that were sent: the leader may have carried them out.
   void fail_sent(std::string_view why, Effects&);
   void fail_waiting(const Error&, Effects&);
+  // Fails the waiting runs. Their proposers then send the commands in a form that the leader knows.
+  void fail_runs(Effects&);
 
   // The callers gave up on `tags`, which are sorted. Adds the tags that were not sent to a leader
   // to `never_sent`.

@@ -6,6 +6,7 @@
 #include "replog/protocol/configuration_codec.hpp"
 #include "replog/protocol/copy_codec.hpp"
 #include "replog/protocol/messages.hpp"
+#include "replog/protocol/run.hpp"
 #include "replog/protocol/snapshot_magic.hpp"
 
 namespace cluster::replog {
@@ -147,6 +148,7 @@ class EnvelopeReader {
       }
       case EnvelopeWire::PROMISED: return promised(from.getPromised());
       case EnvelopeWire::ACCEPT: return accept(from.getAccept());
+      case EnvelopeWire::ACCEPT_RUN: return accept_run(from.getAcceptRun());
       case EnvelopeWire::ACCEPTED: {
         auto m = from.getAccepted();
         return Accepted{ballot(m.getBallot()), m.getGranted(), ballot(m.getPromised()),
@@ -180,17 +182,9 @@ class EnvelopeReader {
         auto m = from.getLearned();
         return LearnResponse{entries(m.getEntries()), position(m.getChosenEnd())};
       }
-      case EnvelopeWire::FORWARD:
-      case EnvelopeWire::FORWARD_PROPOSALS: {
-        auto m = from.isForward() ? from.getForward() : from.getForwardProposals();
-        Forward forward{.ballot = ballot(m.getBallot()), .items = {}};
-        for (auto item : m.getItems()) {
-          const Kind plain = item.getPacked() ? Kind::packed : Kind::data;
-          forward.items.push_back(
-              {item.getTag(), bytes(item.getData()), item.getProposal() ? Kind::proposal : plain});
-        }
-        return forward;
-      }
+      case EnvelopeWire::FORWARD: return forward(from.getForward());
+      case EnvelopeWire::FORWARD_PROPOSALS: return forward(from.getForwardProposals());
+      case EnvelopeWire::FORWARD_RUNS: return forward(from.getForwardRuns());
       case EnvelopeWire::FORWARDED: {
         ForwardResponse forwarded{.ballot = ballot(from.getForwarded().getBallot()), .items = {}};
         for (auto item : from.getForwarded().getItems()) {
@@ -342,6 +336,33 @@ class EnvelopeReader {
     for (auto from : m.getValues()) read_value(from, views.emplace_back());
     accept.values = ValueGroup(std::move(views), source_);
     return accept;
+  }
+
+  Accept accept_run(schema::Accept::Reader m) {
+    Accept one = accept(m);
+    if (one.values.size() == 1) {
+      one.values = run(one.values[0]);
+    } else {
+      fail("an Accept has one run");
+    }
+    return one;
+  }
+
+  Forward forward(schema::Forward::Reader m) {
+    Forward forward{.ballot = ballot(m.getBallot()), .items = {}};
+    for (auto item : m.getItems()) {
+      const Kind plain = item.getPacked() ? Kind::packed : Kind::data;
+      const Value value{item.getProposal() ? Kind::proposal : plain, bytes(item.getData())};
+      if (is_run(value.kind, value.data)) run(value);
+      forward.items.push_back({item.getTag(), value.data, value.kind});
+    }
+    return forward;
+  }
+
+  ValueGroup run(const Value& value) {
+    auto values = ValueGroup::of_run(value);
+    if (!values) fail("a run is malformed");
+    return std::move(values).value_or(ValueGroup());
   }
 
   const Bytes& source_;

@@ -7,6 +7,7 @@
 #include "replog/protocol/configuration_codec.hpp"
 #include "replog/protocol/copy_codec.hpp"
 #include "replog/protocol/messages.hpp"
+#include "replog/protocol/run.hpp"
 #include "replog/protocol/snapshot_magic.hpp"
 
 namespace cluster::replog {
@@ -81,12 +82,15 @@ void put(EnvelopeWire::Builder to, const Promised& m) {
   put_entries(b.initEntries(wire::list_size(m.entries)), m.entries);
 }
 void put(EnvelopeWire::Builder to, const Accept& m) {
-  auto b = to.initAccept();
+  const Value* run = m.values.run();
+  auto b = run != nullptr ? to.initAcceptRun() : to.initAccept();
   put(b.initBallot(), m.ballot);
   b.setFirst(m.first.value());
   b.setChosenEnd(m.chosen_end.value());
-  auto values = b.initValues(wire::list_size(m.values));
-  for (unsigned i = 0; i < m.values.size(); ++i) put_value(values[i], m.values.views()[i]);
+  if (run != nullptr) return put_value(b.initValues(1)[0], ValueView(*run));
+  const ValueGroup plain = m.values.plain();
+  auto values = b.initValues(wire::list_size(plain));
+  for (unsigned i = 0; i < plain.size(); ++i) put_value(values[i], plain.views()[i]);
 }
 void put(EnvelopeWire::Builder to, const Accepted& m) {
   auto b = put_response(to.initAccepted(), m);
@@ -125,8 +129,14 @@ void put(EnvelopeWire::Builder to, const LearnResponse& m) {
 }
 void put(EnvelopeWire::Builder to, const Forward& m) {
   bool has_proposal = false;
-  for (const Forward::Item& item : m.items) has_proposal |= item.kind == Kind::proposal;
-  auto b = has_proposal ? to.initForwardProposals() : to.initForward();
+  bool has_run = false;
+  for (const Forward::Item& item : m.items) {
+    has_proposal |= item.kind == Kind::proposal;
+    has_run |= is_run(item.kind, item.data);
+  }
+  auto b = has_run        ? to.initForwardRuns()
+           : has_proposal ? to.initForwardProposals()
+                          : to.initForward();
   put(b.initBallot(), m.ballot);
   auto items = b.initItems(wire::list_size(m.items));
   for (unsigned i = 0; i < m.items.size(); ++i) {
@@ -327,7 +337,8 @@ std::size_t words_of(const Message& message) {
     for (const LogEntry& entry : entries) words += 9 + of_data(entry.value.data);
   };
   if (const auto* accept = std::get_if<Accept>(&message)) {
-    for (const ValueView& value : accept->values.views()) words += 4 + of_data(value.data);
+    if (const Value* run = accept->values.run()) return words + of_data(run->data);
+    for (const ValueView& value : accept->values.views()) words += 4 + of_data(value);
   } else if (const auto* forward = std::get_if<Forward>(&message)) {
     for (const Forward::Item& item : forward->items) words += 4 + of_data(item.data);
   } else if (const auto* learned = std::get_if<LearnResponse>(&message)) {

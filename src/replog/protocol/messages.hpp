@@ -84,7 +84,8 @@ struct Accepted {
 };
 
 // Every envelope states its sender's version. A member with one below the minimum is refused.
-inline constexpr std::uint16_t log_protocol_version = 1;
+inline constexpr std::uint16_t log_protocol_version = 2;
+inline constexpr std::uint16_t log_protocol_version_of_runs = 2;  // And of journal format 2.
 inline constexpr std::uint16_t log_protocol_version_min = 1;
 
 inline constexpr std::size_t member_label_size_max = 256;

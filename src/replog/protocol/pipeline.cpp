@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "replog/protocol/run.hpp"
+
 namespace cluster::replog {
 
 Pipeline::Pipeline(NodeId self, const Configuration& configuration, Ballot ballot, Position first,
@@ -69,8 +71,9 @@ std::vector<Accept> Pipeline::take(Position chosen_end, std::size_t flight_bytes
   std::size_t count = 0;
   for (; count < queue_.size() && !is_held_; ++count) {
     const auto& [value, origin] = queue_[count];
-    bool has_room = flights_.empty() || (flight_bytes_ + value.cost() <= bytes_max &&
-                                         flights_.size() < limits_.flight_entries_max);
+    bool has_room =
+        flights_.empty() || (flight_bytes_ + value.cost() <= bytes_max &&
+                             distance(settled_, flights_end()) < limits_.flight_entries_max);
     if (!has_room) break;
     CLUSTER_CHECK(value.cost() <= queue_bytes_, "a queued value was counted", queue_bytes_);
     queue_bytes_ -= value.cost();
@@ -88,34 +91,53 @@ std::vector<Accept> Pipeline::propose(std::vector<Value> values, Position chosen
   return make_accepts(own, own.size(), chosen_end);
 }
 
+Position Pipeline::flights_end() const {
+  return flights_.empty() ? next_ : flights_[flights_.size() - 1].positions.end;
+}
+
 void Pipeline::add_flight(const Value& value, const Origin& origin) {
   if (value.kind == Kind::config) hold();
-  flight_bytes_ += value.cost();
-  flights_.push_back(Flight{origin, value.cost()});
+  const Position first = flights_end();
+  const std::size_t positions = positions_of(value);
+  const std::size_t cost = value.data.size() + positions * value_overhead;
+  flight_bytes_ += cost;
+  flights_.push_back(Flight{origin, {first, first.plus(positions)}, cost});
 }
 
 std::vector<Accept> Pipeline::make_accepts(Queue& queue, std::size_t count, Position chosen_end) {
   std::vector<Accept> accepts;
   while (count > 0) {
-    const Value& first = queue.front().first;
-    std::size_t size = 1;
-    for (std::size_t bytes = first.cost(); size < count; ++size) {
-      bytes += queue[size].first.cost();
-      if (bytes > limits_.accept_bytes_max) break;
-    }
+    accepts.push_back(Accept{ballot_, next_, take_group(queue, count), chosen_end});
+    next_ = next_.plus(accepts.back().values.size());
+  }
+  CLUSTER_CHECK(flights_end() == next_, "each open position has one origin", flights_end(), next_);
+  return accepts;
+}
+
+// Removes the values of one Accept from the first `count` of the queue, and subtracts them.
+ValueGroup Pipeline::take_group(Queue& queue, std::size_t& count) const {
+  const Value& first = queue.front().first;
+  const bool is_whole_run = is_run(first.kind, first.data);
+  std::size_t size = 1;
+  for (std::size_t bytes = first.cost(); size < count && !is_whole_run; ++size) {
+    const Value& value = queue[size].first;
+    bytes += value.cost();
+    if (bytes > limits_.accept_bytes_max || is_run(value.kind, value.data)) break;
+  }
+  ValueGroup values;
+  if (is_whole_run) {
+    values = ValueGroup::of_run(first).value();
+  } else if (size == 1) {
+    values = ValueGroup(std::span(&first, 1));  // It may be large, and is not copied.
+  } else {
     std::vector<ValueView> views;
     views.reserve(size);
     for (std::size_t i = 0; i < size; ++i) views.emplace_back(queue[i].first);
-    // A value that is alone may be large, and is not copied.
-    ValueGroup values(std::move(views), size == 1 ? first.data : Bytes());
-    accepts.push_back(Accept{ballot_, next_, std::move(values), chosen_end});
-    for (std::size_t i = 0; i < size; ++i) queue.pop_front();
-    next_ = next_.plus(size);
-    count -= size;
+    values = ValueGroup::combine(std::move(views));
   }
-  CLUSTER_CHECK(flights_.size() == distance(settled_, next_), "each open position has one origin",
-                settled_, next_, flights_.size());
-  return accepts;
+  for (std::size_t i = 0; i < size; ++i) queue.pop_front();
+  count -= size;
+  return values;
 }
 
 void Pipeline::accepted(NodeId member, Position first, Position end, Time now) {
@@ -209,20 +231,20 @@ Position Pipeline::agreed_end(Position chosen_end) const {
   }
 }
 
-std::vector<Origin> Pipeline::settle(Position end) {
+std::vector<Pipeline::Flight> Pipeline::settle(Position end) {
   CLUSTER_CHECK(settled_ <= end && end <= next_, "what was proposed is settled in order", settled_,
                 end, next_);
-  std::vector<Origin> origins;
-  origins.reserve(distance(settled_, end));
-  for (; settled_ < end; settled_ = settled_.next()) {
-    origins.push_back(flights_.front().origin);
+  std::vector<Flight> chosen;
+  chosen.reserve(std::min<std::size_t>(flights_.size(), distance(settled_, end)));
+  for (; !flights_.empty() && flights_.front().positions.end <= end; flights_.pop_front()) {
+    chosen.push_back(flights_.front());
     flight_bytes_ -= flights_.front().cost;
-    flights_.pop_front();
   }
+  settled_ = end;
   for (auto& [member, progress] : progress_) progress.held.remove_before(end);
   CLUSTER_CHECK(!flights_.empty() || flight_bytes_ == 0, "settled values leave no bytes in flight",
                 flight_bytes_);
-  return origins;
+  return chosen;
 }
 
 Pipeline::Leftovers Pipeline::drain() {

@@ -42,7 +42,7 @@ class Pipeline {
   // flight).
   std::size_t queued_entries() const { return queue_.size(); }
   std::size_t queued_bytes() const { return queue_bytes_; }
-  std::size_t flight_entries() const { return flights_.size(); }
+  std::size_t flight_entries() const { return distance(settled_, next_); }
   std::size_t flight_bytes() const { return flight_bytes_; }
   Position next() const { return next_; }
 
@@ -92,9 +92,15 @@ class Pipeline {
 
   // Returns the end of the positions that a quorum holds, from `chosen_end` on.
   Position agreed_end(Position chosen_end) const;
-  // Positions before `end` are chosen. Returns the origins of [settled(), end) in order, and makes
-  // room for the next values.
-  std::vector<Origin> settle(Position end);
+  // A value that was sent, and its positions. Only a run has several.
+  struct Flight {
+    Origin origin;
+    PositionRange positions;
+    std::size_t cost = 0;
+  };
+  // Positions before `end` are chosen. Returns the values that are now chosen whole, in order, and
+  // makes room for the next ones.
+  std::vector<Flight> settle(Position end);
   Position settled() const { return settled_; }
 
   // Everything that is not settled, in order: first what is in flight, then (`unsent`) what was
@@ -137,16 +143,14 @@ class Pipeline {
     Position asked_end;       // Only for a witness: the end of what it was asked for.
     Position sent_again_end;  // None: nothing was sent again, or the member has it.
   };
-  struct Flight {
-    Origin origin;
-    std::size_t cost = 0;
-  };
 
   using Queue = Ring<std::pair<Value, Origin>>;
 
+  Position flights_end() const;
   void add_flight(const Value&, const Origin&);
   // Gives positions to the first `count` values of the queue, and removes them.
   std::vector<Accept> make_accepts(Queue&, std::size_t count, Position chosen_end);
+  ValueGroup take_group(Queue&, std::size_t& count) const;
 
   void note_progress(Progress&, Position before, Time now) const;
 
@@ -156,7 +160,7 @@ class Pipeline {
   PipelineLimits limits_;
   Position settled_;
   Position next_;
-  Ring<Flight> flights_;  // The positions [settled_, next_).
+  Ring<Flight> flights_;  // They cover the positions [settled_, next_).
   std::size_t flight_bytes_ = 0;
   Queue queue_;
   std::size_t queue_bytes_ = 0;

@@ -1,14 +1,17 @@
 // Values of consecutive positions in one buffer. An Accept, the entry cache and the write to the
 // disk share it, so passing a group on costs the same whatever its size.
+//
+// A group may be a run (run.hpp), which messages and journals take as one value. Every part of a
+// run still has the entries that it stands for, so the protocol may cut it at any position.
 #pragma once
 
-#include <algorithm>
 #include <initializer_list>
 #include <memory>
-#include <ranges>
+#include <optional>
 #include <span>
 #include <vector>
 
+#include "replog/protocol/session_entry.hpp"
 #include "replog/protocol/types.hpp"
 
 namespace cluster::replog {
@@ -17,6 +20,8 @@ namespace cluster::replog {
 struct ValueView {
   Kind kind = Kind::data;
   bool is_payload_omitted = false;
+  // In a run of proposals, `data` is only the command, and lacks this many bytes before it.
+  std::uint8_t head_size = 0;
   std::uint64_t term = 0;
   ByteView data;
 
@@ -27,8 +32,8 @@ struct ValueView {
         term(value.term),
         data(value.data.view()) {}
 
-  std::size_t cost() const { return data.size() + value_overhead; }
-  friend bool operator==(const ValueView&, const ValueView&) = default;
+  std::size_t size() const { return head_size + data.size(); }
+  std::size_t cost() const { return size() + value_overhead; }
 };
 
 // Immutable, and cheap to copy.
@@ -41,6 +46,11 @@ class ValueGroup {
   explicit ValueGroup(std::span<const Value>);
   ValueGroup(std::initializer_list<Value> values) : ValueGroup(std::span(values)) {}
 
+  // Shares the run's data. Returns nothing if it is malformed.
+  static std::optional<ValueGroup> of_run(const Value& run);
+  // Copies the values, and makes a run if they are several plain appends of one term.
+  static ValueGroup combine(std::vector<ValueView>);
+
   bool empty() const { return size_ == 0; }
   std::size_t size() const { return size_; }
   std::size_t cost() const { return cost_; }  // The sum over its values.
@@ -48,23 +58,30 @@ class ValueGroup {
   // Valid while any part of this group lives.
   std::span<const ValueView> views() const { return {first_, size_}; }
   Value operator[](std::size_t index) const;
+  Bytes share(ByteView part) const;  // `part` lies in the data of one of its views.
+  // Returns null unless this is a whole run.
+  const Value* run() const { return is_run_ ? &storage_->whole : nullptr; }
+  // In a run of proposals, returns the first value without its command. The next ones differ only
+  // by their sequence numbers.
+  std::optional<SessionEntry> session_head() const;
+  ValueGroup plain() const;  // Returns the same values as no run, with complete views.
   ValueGroup slice(std::size_t offset, std::size_t size) const;
   ValueGroup bare() const;  // See `Value::bare`.
 
-  friend bool operator==(const ValueGroup& a, const ValueGroup& b) {
-    return std::ranges::equal(a.views(), b.views());
-  }
+  friend bool operator==(const ValueGroup&, const ValueGroup&);
 
  private:
   struct Storage {
     std::vector<ValueView> views;
-    Bytes buffer;
+    Value whole;  // Its data is the buffer of the views. The rest is set only for a run.
+    std::optional<SessionEntry> head{};
   };
 
   std::shared_ptr<const Storage> storage_;
   const ValueView* first_ = nullptr;
   std::size_t size_ = 0;
   std::size_t cost_ = 0;
+  bool is_run_ = false;
 };
 
 // Entries at the positions from `first` on, all accepted at one ballot.
@@ -75,6 +92,7 @@ struct EntryGroup {
 
   Position end() const { return first.plus(values.size()); }
   LogEntry entry(Position at) const { return {at, ballot, values[distance(first, at)]}; }
+  const ValueView& view(Position at) const { return values.views()[distance(first, at)]; }
   EntryGroup slice(Position from, Position to) const {
     return {from, ballot, values.slice(distance(first, from), distance(from, to))};
   }

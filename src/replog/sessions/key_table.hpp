@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "replog/sessions/session_entry.hpp"
+#include "replog/protocol/session_entry.hpp"
 #include "replog/sessions/session_records.hpp"
 
 namespace cluster::replog {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "replog/sessions/session_entry.hpp"
+#include "replog/protocol/session_entry.hpp"
 
 namespace cluster::replog {
 

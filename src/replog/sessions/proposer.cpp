@@ -1,8 +1,11 @@
 #include "replog/sessions/proposer.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <string>
 #include <utility>
+
+#include "replog/protocol/run.hpp"
 
 namespace cluster::replog {
 namespace {
@@ -10,6 +13,8 @@ namespace {
 constexpr std::size_t proposal_overhead = 128;  // Memory of an open call besides its command.
 constexpr std::size_t usual_header_bytes = 24;
 constexpr std::size_t proposal_batch_bytes = 1u << 20;
+constexpr std::size_t proposal_run_bytes = run_bytes_max / 2;
+static_assert(proposal_run_bytes / proposal_overhead <= run_items_max);
 constexpr std::size_t proposal_window_bytes = 8u << 20;
 constexpr Duration proposal_pause_min = std::chrono::milliseconds(5);
 constexpr Duration proposal_pause_max = std::chrono::milliseconds(200);
@@ -160,26 +165,27 @@ void Proposer::advance() {
 // The entries of one batch share an allocation.
 void Proposer::send_commands() {
   const std::size_t limit = route_.command_bytes_max();
+  const std::uint64_t begin = round_end_;
+  std::size_t bytes = 0;
+  for (; round_end_ < end() && bytes < proposal_batch_bytes; ++round_end_) {
+    if (const std::size_t size = call_of(round_end_).command.size(); size > limit) {
+      give_up(round_end_, command_too_large(size, limit));
+    }
+    bytes += call_of(round_end_).bytes;
+  }
+  round_bytes_ += bytes;
+
   SessionEntry entry = header(SessionVerb::command);
   ByteWriter out;
   std::vector<std::size_t> ends;
   // Spare capacity would stay allocated with the entries.
-  const std::size_t waiting = end() - round_end_;
-  const std::size_t commands = bytes_ - round_bytes_ - waiting * proposal_overhead;
-  out.reserve(std::min(commands + waiting * usual_header_bytes, proposal_batch_bytes));
-  for (std::size_t bytes = 0; round_end_ < end() && bytes < proposal_batch_bytes; ++round_end_) {
-    if (const std::size_t size = calls_[round_end_ - first_].command.size(); size > limit) {
-      give_up(round_end_, command_too_large(size, limit));
-    }
-    const Call& call = calls_[round_end_ - first_];
-    entry.verb = call.verb;
-    entry.key = call.key;
-    entry.sequence = round_end_;
-    entry.command = call.command.view();
-    write_session_entry(entry, out);
-    ends.push_back(out.size());
-    bytes += call.bytes;
-    round_bytes_ += call.bytes;
+  out.reserve(bytes - (round_end_ - begin) * (proposal_overhead - usual_header_bytes));
+  for (entry.sequence = begin; entry.sequence < round_end_; ends.push_back(out.size())) {
+    const std::uint64_t plain_end = end_of_run(entry.sequence);
+    const std::uint64_t count = plain_end - entry.sequence;
+    const bool is_run = count >= run_items_wanted || (count > 1 && count == round_end_ - begin);
+    is_run ? write_run(entry, plain_end, out) : write_command(entry, out);
+    entry.sequence += is_run ? count : 1;
   }
   sent_end_ = std::max(sent_end_, round_end_);
   unacknowledged_bytes_ = 0;
@@ -194,6 +200,35 @@ void Proposer::send_commands() {
     offset = next;
   }
   route_.submit(std::move(entries), round_);
+}
+
+// Returns the end of the calls from `first` on that one run can hold.
+std::uint64_t Proposer::end_of_run(std::uint64_t first) const {
+  std::uint64_t next = first;
+  for (std::size_t bytes = 0; next < round_end_; ++next) {
+    const Call& call = call_of(next);
+    bytes += call.bytes;
+    if (call.verb != SessionVerb::command || call.key || bytes > proposal_run_bytes) break;
+  }
+  return next;
+}
+
+void Proposer::write_run(SessionEntry entry, std::uint64_t run_end, ByteWriter& out) const {
+  const auto commands =
+      std::views::iota(entry.sequence, run_end) |
+      std::views::transform([&](std::uint64_t one) { return call_of(one).command.view(); });
+  entry.verb = SessionVerb::run;
+  write_session_head(entry, out);
+  out.number(size_of_run_list(commands));
+  write_run_list(commands, out);
+}
+
+void Proposer::write_command(SessionEntry entry, ByteWriter& out) const {
+  const Call& call = call_of(entry.sequence);
+  entry.verb = call.verb;
+  entry.key = call.key;
+  entry.command = call.command.view();
+  write_session_entry(entry, out);
 }
 
 void Proposer::send_alone(SessionVerb verb) {

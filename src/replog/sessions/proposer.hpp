@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/ring.hpp"
-#include "replog/sessions/session_entry.hpp"
+#include "replog/protocol/session_entry.hpp"
 #include "runtime/open_calls.hpp"
 
 namespace cluster::replog {
@@ -73,6 +73,10 @@ class Proposer {
   void on_expired();
   void advance();
   void send_commands();
+  std::uint64_t end_of_run(std::uint64_t first) const;
+  // These two take the header of the first call.
+  void write_run(SessionEntry, std::uint64_t run_end, ByteWriter&) const;
+  void write_command(SessionEntry, ByteWriter&) const;
   void send_alone(SessionVerb);
   SessionEntry header(SessionVerb) const;
   void begin_round();
@@ -84,6 +88,7 @@ class Proposer {
   void release_when_idle();
   void on_wake();
   void wake_by(Time);
+  const Call& call_of(std::uint64_t sequence) const { return calls_[sequence - first_]; }
   std::uint64_t end() const { return first_ + calls_.size(); }
 
   runtime::Host& host_;

@@ -13,24 +13,32 @@ namespace {
 
 constexpr std::size_t kept_result_overhead = 40;
 
-Result<Bytes> apply_session_command(const Entry& entry, const SessionEntry& proposal, WallTime time,
+Result<Bytes> apply_session_command(Entry&& entry, const SessionEntry& proposal, WallTime time,
                                     ReplicatedState& state) {
   if (proposal.verb == SessionVerb::skip) return Bytes();
-  if (proposal.verb == SessionVerb::command) {
-    const std::size_t size = proposal.command.size();
-    return state.apply({entry.position, entry.data.slice(entry.data.size() - size, size), time});
+  entry.time = time;
+  if (proposal.verb == SessionVerb::packed_command) {
+    auto command = decompress(proposal.command, entry_size_limit);
+    if (!command) return command;
+    entry.data = *std::move(command);
   }
-  auto command = decompress(proposal.command, entry_size_limit);
-  if (!command) return command;
-  return state.apply({entry.position, *std::move(command), time});
+  return state.apply(entry);
 }
 
 }  // namespace
 
 Result<ProposalOutcome> SessionTable::apply(const Entry& entry, ReplicatedState& state) {
-  const auto decoded = decode_session_entry(entry.data.view());
-  if (!decoded) return decoded.error();
-  const SessionEntry& proposal = *decoded;
+  const auto proposal = decode_session_entry(entry.data.view());
+  if (!proposal) return proposal.error();
+  if (proposal->verb == SessionVerb::run)
+    return Error{Errc::corrupt, "a run has only one position"};
+  const std::size_t size = proposal->command.size();
+  return apply({entry.position, entry.data.slice(entry.data.size() - size, size)}, *proposal,
+               state);
+}
+
+Result<ProposalOutcome> SessionTable::apply(Entry&& entry, const SessionEntry& proposal,
+                                            ReplicatedState& state) {
   time_ms_ = std::max(time_ms_, proposal.time_ms);
   if (proposal.verb == SessionVerb::open) return open(proposal.session, entry.position);
   const auto found = sessions_.find(proposal.session);
@@ -54,8 +62,8 @@ Result<ProposalOutcome> SessionTable::apply(const Entry& entry, ReplicatedState&
     return ProposalOutcome{ProposalStatus::early, proposal.session, proposal.round};
   }
 
-  if (proposal.key) return apply_keyed(session, entry, proposal, state);
-  auto result = apply_session_command(entry, proposal, time(), state);
+  if (proposal.key) return apply_keyed(session, std::move(entry), proposal, state);
+  auto result = apply_session_command(std::move(entry), proposal, time(), state);
   if (!result) return std::move(result).error();
   // The result is copied, because it may share a much larger allocation.
   const bool fits = result->size() <= limits_.result_bytes_max / 4;
@@ -65,12 +73,12 @@ Result<ProposalOutcome> SessionTable::apply(const Entry& entry, ReplicatedState&
 }
 
 // The result is kept with the key, also for the session's own retries.
-Result<ProposalOutcome> SessionTable::apply_keyed(Session& session, const Entry& entry,
+Result<ProposalOutcome> SessionTable::apply_keyed(Session& session, Entry&& entry,
                                                   const SessionEntry& proposal,
                                                   ReplicatedState& state) {
   end_command(session, std::nullopt);
   if (auto known = keys_.find(proposal)) return *std::move(known);
-  auto result = apply_session_command(entry, proposal, time(), state);
+  auto result = apply_session_command(std::move(entry), proposal, time(), state);
   if (!result) return std::move(result).error();
   keys_.add(*proposal.key, result->view(), clock_ms_, limits_.keys);
   return ProposalOutcome{ProposalStatus::applied, proposal.session, proposal.sequence,

@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "cluster/log.hpp"
+#include "replog/protocol/session_entry.hpp"
 #include "replog/sessions/kept_results.hpp"
 #include "replog/sessions/key_table.hpp"
-#include "replog/sessions/session_entry.hpp"
 #include "replog/sessions/session_records.hpp"
 
 namespace cluster::replog {
@@ -34,6 +34,8 @@ class SessionTable {
   // Handles an entry of `Kind::proposal`, and passes its command to `state` if it is new. After an
   // error, or an exception of `state`, the replica must stop.
   Result<ProposalOutcome> apply(const Entry&, ReplicatedState& state);
+  // Does the same for a decoded proposal. The entry's data is the proposal's command.
+  Result<ProposalOutcome> apply(Entry&&, const SessionEntry&, ReplicatedState& state);
 
   // A table that was never used is encoded as no bytes.
   Bytes encode() const;
@@ -69,8 +71,7 @@ class SessionTable {
 
   ProposalOutcome open(std::uint64_t request, Position);
   void advance_clock(Session&, std::uint64_t age_ms);
-  Result<ProposalOutcome> apply_keyed(Session&, const Entry&, const SessionEntry&,
-                                      ReplicatedState&);
+  Result<ProposalOutcome> apply_keyed(Session&, Entry&&, const SessionEntry&, ReplicatedState&);
   void end_command(Session&, KeptResult);
   ProposalOutcome repeat(const Session&, const SessionEntry&) const;
   void keep(Session&, KeptResult);

@@ -16,11 +16,11 @@ constexpr std::uint64_t overhead_ratio_max = 4;
 
 }  // namespace
 
-void CompactionPolicy::pass(const LogEntry& entry) {
-  at_.end = entry.position.next();
-  if (entry.value.term != 0) at_.term = entry.value.term;
-  at_.bytes += entry.value.cost();
-  at_.data += entry.value.data.size();
+void CompactionPolicy::pass(Position at, const ValueView& value) {
+  at_.end = at.next();
+  if (value.term != 0) at_.term = value.term;
+  at_.bytes += value.cost();
+  at_.data += value.size();
   bool is_far = marks_.empty() || at_.bytes - marks_.back().bytes >=
                                       std::min<std::size_t>(mark_bytes, policy_.keep_bytes / 8);
   if (!is_far && options_.reserved_bytes != 0) {

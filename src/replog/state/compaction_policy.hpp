@@ -29,7 +29,7 @@ class CompactionPolicy {
   CompactionPolicy(const LogOptions& options, const Store& store)
       : options_(options), policy_(options.snapshots), store_(store) {}
 
-  void pass(const LogEntry&);                       // The entry is applied.
+  void pass(Position, const ValueView&);            // The entry is applied.
   void start_at(Position end, std::uint64_t term);  // The state was restored or resumed.
   void allow_cut() { marks_.push_back(at_); }       // The log may be cut at the present position.
   void set_snapshot_size(std::uint64_t size) { snapshot_size_ = size; }

@@ -32,7 +32,7 @@ class Compactor {
  public:
   Compactor(CoreRunner&, const Store&, StateThreads&, std::shared_ptr<SnapshotShelf>);
 
-  void pass(const LogEntry& entry) { policy_.pass(entry); }
+  void pass(Position at, const ValueView& value) { policy_.pass(at, value); }
   void on_restored(const SnapshotOffered&);
   void on_resumed(const StatePlace&);
 

@@ -48,23 +48,20 @@ StateCalls::StateCalls(const LogOptions& options, StateOwner owner, SessionLimit
       shelf_(std::move(shelf)),
       sessions_(limits) {}
 
-Result<std::vector<ProposalOutcome>> StateCalls::apply(std::vector<LogEntry> batch,
+Result<std::vector<ProposalOutcome>> StateCalls::apply(const std::vector<EntryGroup>& batch,
                                                        const StatePlace& place, bool reports) {
   note_call("apply");
   if (machine_ != nullptr) {
-    const Position first = batch.front().position;
-    auto applied = guarded_call([&] { return apply_to_machine(std::move(batch)); });
+    auto applied = guarded_call([&] { return apply_to_machine(batch); });
     if (applied) return std::vector<ProposalOutcome>();
-    return state_error("apply the entries from " + to_field(first), applied.error());
+    return state_error("apply the entries from " + to_field(batch.front().first), applied.error());
   }
-  OutcomeBatch outcomes(reports ? batch.size() : 0);
-  for (LogEntry& entry : batch) {
-    const Position at = entry.position;
-    const std::size_t cost = entry.value.cost();
-    auto applied = guarded_call(
-        [&] { return apply_to_state(std::move(entry), reports ? &outcomes : nullptr); });
+  OutcomeBatch outcomes(reports ? distance(batch.front().first, batch.back().end()) : 0);
+  for (const EntryGroup& group : batch) {
+    Position at;
+    auto applied =
+        guarded_call([&] { return apply_to_state(group, at, reports ? &outcomes : nullptr); });
     if (!applied) return state_error("apply entry " + to_field(at), applied.error());
-    note_applied(cost);
     if (is_closed()) return was_closed();
   }
   count_sessions();
@@ -72,33 +69,57 @@ Result<std::vector<ProposalOutcome>> StateCalls::apply(std::vector<LogEntry> bat
   return std::move(outcomes).finish();
 }
 
-Result<void> StateCalls::apply_to_machine(std::vector<LogEntry> batch) {
+Result<void> StateCalls::apply_to_machine(const std::vector<EntryGroup>& batch) {
   std::uint64_t cost = 0;
-  for (const LogEntry& entry : batch) {
-    cost += entry.value.cost();
-    if (entry.value.kind != Kind::proposal) continue;
-    return needs_replicated_state("the proposal at " + to_field(entry.position));
+  std::vector<Entry> shown;
+  shown.reserve(distance(batch.front().first, batch.back().end()));
+  for (const EntryGroup& group : batch) {
+    for (Position at = group.first; at < group.end(); at = at.next()) {
+      const ValueView& value = group.view(at);
+      if (!is_for_state(value)) continue;
+      if (value.kind == Kind::proposal)
+        return needs_replicated_state("the proposal at " + to_field(at));
+      cost += value.cost();
+      auto data = appended_data(group.entry(at).value);
+      if (!data) return std::move(data).error();
+      shown.push_back({at, *std::move(data)});
+    }
   }
-  auto shown = only_data(std::move(batch));
-  if (!shown) return std::move(shown).error();
-  opaque_entries_ = shown->size();
-  machine_->apply(*shown);
+  opaque_entries_ = shown.size();
+  machine_->apply(shown);
   note_applied(cost);
   opaque_entries_ = 0;
   return {};
 }
 
-Result<void> StateCalls::apply_to_state(LogEntry&& entry, OutcomeBatch* outcomes) {
-  if (entry.value.kind == Kind::proposal) {
-    auto outcome = sessions_.apply(Entry{entry.position, std::move(entry.value.data)}, *state_);
-    if (!outcome) return std::move(outcome).error();
-    if (outcomes != nullptr) outcomes->add(*std::move(outcome));
-    return {};
+// After an error, `at` is the entry that has caused it.
+Result<void> StateCalls::apply_to_state(const EntryGroup& group, Position& at,
+                                        OutcomeBatch* outcomes) {
+  std::optional<SessionEntry> head = group.values.session_head();
+  const auto apply_proposal = [&](const ValueView& value) {
+    Entry entry{at, group.values.share(value.data)};
+    if (!head) return sessions_.apply(entry, *state_);
+    head->command = value.data;
+    auto outcome = sessions_.apply(std::move(entry), *head, *state_);
+    head->sequence += 1;
+    return outcome;
+  };
+  for (at = group.first; at < group.end() && !is_closed(); at = at.next()) {
+    const ValueView& value = group.view(at);
+    if (!is_for_state(value)) continue;
+    if (value.kind == Kind::proposal) {
+      auto outcome = apply_proposal(value);
+      if (!outcome) return std::move(outcome).error();
+      if (outcomes != nullptr) outcomes->add(*std::move(outcome));
+    } else {
+      auto data = appended_data(group.entry(at).value);
+      if (!data) return std::move(data).error();
+      auto result = state_->apply(Entry{at, *std::move(data), sessions_.time()});
+      if (!result) return std::move(result).error();
+    }
+    note_applied(value.cost());
   }
-  auto data = appended_data(std::move(entry.value));
-  if (!data) return std::move(data).error();
-  auto result = state_->apply(Entry{entry.position, *std::move(data), sessions_.time()});
-  return result ? Result<void>{} : std::move(result).error();
+  return {};
 }
 
 Result<void> StateCalls::commit(const StatePlace& place) {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "cluster/log.hpp"
-#include "replog/protocol/types.hpp"
+#include "replog/protocol/value_group.hpp"
 #include "replog/sessions/outcome_batch.hpp"
 #include "replog/sessions/query_answer.hpp"
 #include "replog/sessions/session_table.hpp"
@@ -24,6 +24,10 @@ namespace cluster::replog {
 
 inline DurableState* durable_state(const LogOptions& options) {
   return dynamic_cast<DurableState*>(options.state);
+}
+
+inline bool is_for_state(const ValueView& value) {
+  return is_data(value.kind) && !value.is_payload_omitted;
 }
 
 // Asks for a snapshot that becomes no file of the replica.
@@ -52,8 +56,8 @@ class StateCalls {
   bool is_closed() const { return gate_.is_closed(); }
 
   // Applies a batch that ends at `place`. Returns the outcomes of its proposals if it `reports`.
-  Result<std::vector<ProposalOutcome>> apply(std::vector<LogEntry>, const StatePlace& place,
-                                             bool reports);
+  Result<std::vector<ProposalOutcome>> apply(const std::vector<EntryGroup>&,
+                                             const StatePlace& place, bool reports);
   // Makes a `DurableState` durable up to `place`; does nothing for others.
   Result<void> sync(const StatePlace& place);
   // Takes the view that `write_snapshot` writes. Must follow `sync`.
@@ -97,8 +101,8 @@ class StateCalls {
   void drop_snapshot() { job_ = nullptr; }
 
  private:
-  Result<void> apply_to_machine(std::vector<LogEntry>);
-  Result<void> apply_to_state(LogEntry&&, OutcomeBatch*);
+  Result<void> apply_to_machine(const std::vector<EntryGroup>&);
+  Result<void> apply_to_state(const EntryGroup&, Position& at, OutcomeBatch*);
   Result<void> complete_restore(const SnapshotOffered&);
   Result<void> commit(const StatePlace&);
   Result<void> restore_state(Position end, const SnapshotHead&, SnapshotReader&);

@@ -93,6 +93,8 @@ class Store {
   }
   // Tells the store how many further bytes the disk can spare for it.
   virtual void advise_room(std::uint64_t /*bytes*/) const {}
+  // All members are upgraded, so this one need not stay readable for the previous release.
+  virtual void allow_newest_format() {}
 };
 
 // What a store of several logs needs to stay within its limit.

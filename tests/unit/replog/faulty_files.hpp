@@ -103,6 +103,7 @@ class FaultyDisk {
 
   std::function<void()> after_read;  // Called once, in the next read.
   std::uint64_t reads = 0;
+  std::uint64_t unsynced_bytes = 0;    // Counts the writes that are not durable at once.
   std::set<std::uint64_t> unreadable;  // Blocks that cannot be read in any file.
 
   Random random;
@@ -135,6 +136,7 @@ class FaultyFile final : public journal::File {
     return {};
   }
   Result<void> write(std::uint64_t offset, ByteView bytes) override {
+    disk_.unsynced_bytes += bytes.size();
     auto failure = disk_.begin();
     put(offset, bytes, failure.has_value());
     if (failure) return *failure;

@@ -2,6 +2,7 @@
 // still there or reported as damaged, nothing else appears, and groups are complete or missing.
 #include "replog/journal/journal_store.hpp"
 #include "tests/unit/replog/faulty_files.hpp"
+#include "tests/unit/replog/runs.hpp"
 #include "tests/unit/replog/store_model.hpp"
 
 using namespace cluster;
@@ -12,7 +13,8 @@ namespace {
 
 class History {
  public:
-  explicit History(std::uint64_t seed) : random_(seed), disk_(seed * 7 + 1) {}
+  explicit History(std::uint64_t seed)
+      : random_(seed), disk_(seed * 7 + 1), version_(seed % 3 == 0 ? 1 : journal::format_version) {}
 
   // Commits until the disk fails, restarts, and compares the content with what was reported as
   // durable.
@@ -22,6 +24,7 @@ class History {
     if (random_.chance(1, 4)) disk_.plan.fail_at = disk_.operations + random_.between(1, 60);
     in_flight_.clear();
     while (true) {
+      if (random_.chance(1, 150)) store_->allow_newest_format();
       auto changes = some_changes();
       in_flight_ = changes;
       if (!store_->commit(changes)) break;
@@ -81,6 +84,7 @@ class History {
     options.bytes_max = 2 << 20;
     options.has_thread = false;
     options.seed = random_.next() | 1;
+    options.version = version_;
     // The first open has no faults, because the identity could be missing after them.
     auto opened = open_journal_on(std::make_unique<FaultyFolder>(disk_), mine, is_new_, options);
     if (!opened) {
@@ -144,6 +148,7 @@ class History {
       if (random_.chance(1, 5)) std::fill(data.begin(), data.end(), '\0');
       changes.push_back(PutEntry{{Position(at), ballot(++round_, 2), value_of(data, round_)}});
     }
+    if (random_.chance(1, 4)) changes.push_back(some_run());
     if (random_.chance(1, 4)) changes.push_back(SetPromise{ballot(++round_, 3)});
     if (random_.chance(1, 15)) {
       changes.push_back(SetConfiguration{Configuration(
@@ -157,8 +162,19 @@ class History {
     return changes;
   }
 
+  PutGroup some_run() {
+    std::vector<std::string> items(random_.between(1, 9));
+    for (std::string& one : items)
+      one.assign(random_.below(400), static_cast<char>(random_.below(3)));
+    round_ += 1;
+    const Kind kind = random_.chance(1, 2) ? Kind::data : Kind::proposal;
+    const Position first(std::exchange(next_, next_ + items.size()));
+    return {{first, ballot(round_, 2), run_of(kind, items, round_)}};
+  }
+
   Random random_;
   FaultyDisk disk_;
+  std::uint32_t version_;  // The journal begins with this format.
   Model model_;
   std::vector<Change> in_flight_;
   std::unique_ptr<Store> store_;

@@ -29,6 +29,13 @@ std::vector<std::uint64_t> tags(const std::vector<Origin>& origins) {
   return tags;
 }
 
+std::vector<std::uint64_t> tags(const std::vector<Pipeline::Flight>& flights) {
+  std::vector<std::uint64_t> tags;
+  tags.reserve(flights.size());
+  for (const Pipeline::Flight& flight : flights) tags.push_back(flight.origin.tag);
+  return tags;
+}
+
 }  // namespace
 
 TEST_CASE("values get positions in the order they came", "[replog][pipeline]") {

@@ -80,6 +80,34 @@ TEST_CASE("each command of a batch gets its own result", "[replog][propose]") {
   }
 }
 
+TEST_CASE("a batch may mix plain, keyed and compressed commands at any proposer",
+          "[replog][propose]") {
+  TicketCluster tickets;
+  LogClient client = tickets.client();
+  const auto check = [&](auto& proposer, const std::string& name) {
+    const int before = std::stoi(std::string(get(proposer.propose(Bytes())).view()));
+    const auto command = [](int i) { return std::string(i % 29 == 0 ? 2000 : 3, 'x'); };
+    std::vector<Op<Bytes>> open;
+    runtime::run_on_node(tickets.members.runtime.host(), [&] {
+      for (int i = 1; i <= 200; ++i) {
+        open.push_back(i % 20 == 0
+                           ? proposer.propose_once(name + std::to_string(i), Bytes(command(i)))
+                           : proposer.propose(Bytes(command(i))));
+      }
+    });
+    for (int i = 1; i <= 200; ++i) {
+      const Bytes result = get(std::move(open[static_cast<std::size_t>(i) - 1]));
+      CHECK(result.view() == std::to_string(before + i) + command(i));
+    }
+    CHECK(get(proposer.propose_once(name + "40", Bytes(command(40)))).view() ==
+          std::to_string(before + 40) + command(40));
+  };
+
+  check(tickets.members[0], "leader");
+  check(tickets.members[1], "follower");
+  check(client, "client");
+}
+
 TEST_CASE("a command that is too large fails alone", "[replog][propose]") {
   TicketCluster tickets;
   LogClient client = tickets.client();

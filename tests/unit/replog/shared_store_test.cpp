@@ -65,6 +65,20 @@ struct SharedDisk {
 
 Change put(std::uint64_t at, ByteView text) { return PutEntry{entry(at, ballot(3, 2), text)}; }
 
+// Overwrites the blocks from the first to the last one that has a long text of this letter.
+void destroy_blocks_with(FaultyDisk& disk, char letter) {
+  const std::string part(8, letter);
+  for (auto& [name, inode] : disk.names) {
+    const std::size_t first = inode->durable.find(part);
+    if (first == std::string::npos) continue;
+    const std::size_t begin = first / journal::block_bytes * journal::block_bytes;
+    const std::size_t end =
+        (inode->durable.rfind(part) / journal::block_bytes + 1) * journal::block_bytes;
+    for (std::string* copy : {&inode->durable, &inode->now})
+      copy->replace(begin, end - begin, end - begin, 'X');
+  }
+}
+
 }  // namespace
 
 TEST_CASE("logs in one journal see their own entries and nobody else's", "[replog][shared]") {
@@ -134,9 +148,9 @@ TEST_CASE("a damaged entry is its own log's affair, and gone when it is written 
   REQUIRE(shared.commit({{first_log, {put(2, text)}}, {second_log, {put(2, "fine too")}}}));
   REQUIRE(shared.commit({{first_log, {put(3, "after")}}}));
   for (auto& [name, inode] : shared.disk.names) {
-    auto at = inode->durable.find(text);
+    auto at = inode->durable.find(text.substr(0, 400));
     if (at == std::string::npos) continue;
-    REQUIRE(shared.disk.flip_bit(name, at + 1500, 3));
+    REQUIRE(shared.disk.flip_bit(name, at + 200, 3));
   }
   shared.open();
 
@@ -163,16 +177,7 @@ TEST_CASE("a commit that is lost as a whole is told of by the one after it", "[r
   REQUIRE(shared.commit({{first_log, {put(1, "kept")}}, {second_log, {put(1, "kept")}}}));
   REQUIRE(shared.commit({{first_log, {put(2, text), SetPromise{ballot(8, 2)}}}}));
   REQUIRE(shared.commit({{second_log, {put(2, "after")}}}));
-  for (auto& [name, inode] : shared.disk.names) {
-    auto at = inode->durable.find(text);
-    if (at == std::string::npos) continue;
-    std::size_t begin = at / journal::block_bytes * journal::block_bytes;
-    std::size_t end = (at + text.size()) / journal::block_bytes * journal::block_bytes;
-    for (std::string* copy : {&inode->durable, &inode->now}) {
-      std::fill(copy->begin() + static_cast<std::ptrdiff_t>(begin),
-                copy->begin() + static_cast<std::ptrdiff_t>(end + journal::block_bytes), 'X');
-    }
-  }
+  destroy_blocks_with(shared.disk, 'z');
   shared.open();
 
   Recovered first = shared.recover(first_log);
@@ -191,16 +196,7 @@ TEST_CASE("a log whose last promise may be lost without a trace does not go on, 
   REQUIRE(shared.commit({{first_log, {put(2, lost), SetPromise{ballot(8, 2)}}}}));
   REQUIRE(shared.commit({{second_log, {put(2, lost), SetPromise{ballot(9, 2)}}}}));
   REQUIRE(shared.commit({{third_log, {put(2, "d")}}}));
-  for (auto& [name, inode] : shared.disk.names) {
-    auto first = inode->durable.find(lost), last = inode->durable.rfind(lost);
-    if (first == std::string::npos) continue;
-    std::size_t begin = first / journal::block_bytes * journal::block_bytes;
-    std::size_t end = (last + lost.size()) / journal::block_bytes * journal::block_bytes;
-    for (std::string* copy : {&inode->durable, &inode->now}) {
-      std::fill(copy->begin() + static_cast<std::ptrdiff_t>(begin),
-                copy->begin() + static_cast<std::ptrdiff_t>(end + journal::block_bytes), 'X');
-    }
-  }
+  destroy_blocks_with(shared.disk, 'z');
   shared.open();
 
   auto first = shared.store->store_of(first_log)->recover(1 << 20);

@@ -227,9 +227,9 @@ void Core::finish(Effects& effects) {
 
 void Core::let_go(Position end, Effects& effects, std::optional<std::size_t> bytes_kept) {
   if (end <= released_) return;
-  auto subtract = [&](const EntryGroup&, Position, const ValueView& value) {
+  auto subtract = [&](const EntryGroup& group) {
     // Entries that were repaired after they were settled were not counted.
-    settled_bytes_ -= std::min(settled_bytes_, value.cost());
+    settled_bytes_ -= std::min(settled_bytes_, group.values.cost());
     return !bytes_kept || settled_bytes_ > *bytes_kept;
   };
   released_ = acceptor_.window().scan(released_, end, subtract);

@@ -198,6 +198,7 @@ class Core {
   const Acceptor& acceptor() const { return acceptor_; }
   const Configuration& configuration() const { return configuration_; }
   Members members(Time now) const;
+  bool knows_runs(NodeId member) const;  // False too while its version is not known.
   // True if this member was removed by the configuration of `configuration().since()`.
   bool is_removed() const;
   Error removal() const;

@@ -87,13 +87,13 @@ void Core::settle(Time now, Effects& effects) {
   CLUSTER_CHECK(role_ == Role::leader, "only a leader counts acceptances");
   // Positions that others report as chosen count like those that our own followers accepted.
   Position end = pipeline_->agreed_end(chosen_end_);
-  Position at = pipeline_->settled();
-  if (end <= at) return;
-  std::vector<Origin> origins = pipeline_->settle(end);
+  if (end <= pipeline_->settled()) return;
+  const std::vector<Pipeline::Flight> chosen = pipeline_->settle(end);
   advance(now, end, effects);
   std::map<NodeId, ForwardResponse> responses;
   Duration tell_delay = options_.tell_delay;
-  for (const Origin& origin : origins) {
+  for (const auto& [origin, positions, cost] : chosen) {
+    const Position at = positions.first;
     if (origin.is_command && at == configuration_.since()) {
       chosen_change_ = ChosenChange{origin, at};
     } else if (origin.is_command) {
@@ -109,7 +109,6 @@ void Core::settle(Time now, Effects& effects) {
       response.ballot = ballot_;
       response.items.push_back({origin.tag, at, Errc::ok, Outcome::not_applied});
     }
-    at = at.next();
   }
   for (auto& [member, response] : responses)
     effects.now.push_back(Send{member, std::move(response)});

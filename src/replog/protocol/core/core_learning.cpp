@@ -167,11 +167,16 @@ void Core::advance(Time now, Position end, Effects& effects) {
   const EntryCache& window = acceptor_.window();
   settled_term_ = std::max(settled_term_, last_term(window, chosen_end_, end));
   Position members_at;
-  window.scan(chosen_end_, end, [&](const EntryGroup& group, Position at, const ValueView& value) {
-    settled_bytes_ += value.cost();
-    if (is_data(value.kind)) chosen_data_bytes_ += value.cost();
-    if (value.kind == Kind::truncate) note_truncate(group.entry(at));
-    if (value.kind == Kind::config && at > configuration_.since()) members_at = at;
+  window.scan(chosen_end_, end, [&](const EntryGroup& group) {
+    settled_bytes_ += group.values.cost();
+    chosen_data_bytes_ += group.values.cost();
+    if (group.values.run() != nullptr) return true;
+    for (Position at = group.first; at < group.end(); at = at.next()) {
+      const ValueView& value = group.view(at);
+      if (!is_data(value.kind)) chosen_data_bytes_ -= value.cost();
+      if (value.kind == Kind::truncate) note_truncate(group.entry(at));
+      if (value.kind == Kind::config && at > configuration_.since()) members_at = at;
+    }
     return true;
   });
   chosen_end_ = end;
@@ -187,9 +192,9 @@ void Core::advance(Time now, Position end, Effects& effects) {
 }
 
 void Core::send_waiting(Effects& effects) {
-  if (other_leader()) {
-    local_appends_.send(leader_, leader_ballot_, heard_leader_at_, effects);
-  }
+  if (!other_leader()) return;
+  if (!knows_runs(leader_)) local_appends_.fail_runs(effects);
+  local_appends_.send(leader_, leader_ballot_, heard_leader_at_, effects);
 }
 
 void Core::on(Time, NodeId from, const ForwardResponse& response, Effects& effects) {

@@ -15,6 +15,12 @@ constexpr int resignation_timeouts = 3;
 }  // namespace
 
 // Returns 0 for all members that never lead.
+bool Core::knows_runs(NodeId id) const {
+  const Member* member = configuration_.find(id);
+  const MemberProfile* profile = member != nullptr ? profiles_.find(*member) : nullptr;
+  return profile != nullptr && profile->version >= log_protocol_version_of_runs;
+}
+
 std::uint32_t Core::priority_of(NodeId id) const {
   const Member* member = configuration_.find(id);
   if (member == nullptr || member->role != MemberRole::voter) return 0;

@@ -1,4 +1,4 @@
-#include "replog/sessions/session_entry.hpp"
+#include "replog/protocol/session_entry.hpp"
 
 #include <utility>
 
@@ -45,7 +45,7 @@ void write_command_key(const CommandKey& key, ByteWriter& out) {
 
 CommandKey read_command_key(ByteReader& in) { return {{in.fixed(), in.fixed()}, in.fixed()}; }
 
-void write_session_entry(const SessionEntry& entry, ByteWriter& out) {
+void write_session_head(const SessionEntry& entry, ByteWriter& out) {
   write_entry_time(entry.time_ms, out);
   out.byte(
       static_cast<std::uint8_t>(static_cast<int>(entry.verb) | (entry.key ? keyed_verb_flag : 0)));
@@ -55,7 +55,21 @@ void write_session_entry(const SessionEntry& entry, ByteWriter& out) {
   out.number(entry.round);
   out.number(entry.age_ms);
   if (entry.key) write_command_key(*entry.key, out);
+}
+
+std::size_t size_of_session_head(const SessionEntry& entry) {
+  ByteWriter out;
+  write_session_head(entry, out);
+  return out.size();
+}
+
+void write_session_entry(const SessionEntry& entry, ByteWriter& out) {
+  write_session_head(entry, out);
   out.text(entry.command);
+}
+
+bool has_verb(ByteView data, SessionVerb verb) {
+  return without_entry_time(data).starts_with(static_cast<char>(verb));
 }
 
 Result<SessionEntry> decode_session_entry(ByteView data) {
@@ -78,7 +92,7 @@ Result<SessionEntry> decode_session_entry(ByteView data) {
     if (entry.verb != SessionVerb::command && entry.verb != SessionVerb::packed_command) in.fail();
   }
   entry.command = in.text();
-  if (!in.is_sound() || !in.at_end() || entry.verb > SessionVerb::close ||
+  if (!in.is_sound() || !in.at_end() || entry.verb > SessionVerb::run ||
       entry.sequence < entry.awaited || entry.sequence > session_number_max ||
       entry.age_ms > session_number_max) {
     return Error{Errc::corrupt, "a proposal is malformed, or was written by a newer version"};

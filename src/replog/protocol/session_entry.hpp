@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -23,6 +24,7 @@ enum class SessionVerb : std::uint8_t {
   skip = 3,            // Takes the sequence number of a command whose caller has given up.
   acknowledge = 4,     // Only reports `awaited`.
   close = 5,
+  run = 6,  // Stands for entries of `command` with consecutive numbers: see run.hpp.
 };
 
 // The digests of the arguments of `propose_once`.
@@ -51,7 +53,14 @@ struct SessionEntry {
   friend bool operator==(const SessionEntry&, const SessionEntry&) = default;
 };
 
+constexpr std::size_t size_of_number(std::uint64_t number) {  // As `ByteWriter` writes it.
+  return (static_cast<std::size_t>(std::bit_width(number | 1)) + 6) / 7;
+}
+
+void write_session_head(const SessionEntry&, ByteWriter&);  // All but the command and its size.
+std::size_t size_of_session_head(const SessionEntry&);
 void write_session_entry(const SessionEntry&, ByteWriter&);
+bool has_verb(ByteView data, SessionVerb);
 // The command refers to the end of `data`. Fails with `corrupt`.
 Result<SessionEntry> decode_session_entry(ByteView data);
 void set_entry_time(Bytes& data, std::uint64_t time_ms);  // Replaces an earlier time; 0 removes it.
