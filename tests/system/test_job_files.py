@@ -83,6 +83,22 @@ class TeamsTest(FilesTest):
         self.refused("CLUSTER_RESULT_A_B", "submit", "-", input="""stage = [{ name = "a-b", shell = "true" },
             { name = "a_b", shell = "true" }, { name = "c", shell = "true", after = ["a-b", "a_b"] }]""")
 
+    def test_a_repeated_upload_sends_only_what_has_changed(self):
+        def received():
+            return sum(map(float, re.findall(r"^cluster_net_received_bytes_total.*master.* (\S+)$", self.ok("metrics"), re.M)))
+
+        data = bytearray(os.urandom(8 << 20))
+        sent = []
+        for _ in range(2):
+            data[-1] ^= 1
+            (self.here / "data").write_bytes(data)
+            before = received()
+            done = self.cluster("run", "--upload", "data", "--", "sha256sum", "data", cwd=self.here)
+            self.assertIn(hashlib.sha256(data).hexdigest(), done.stdout)
+            sent.append(received() - before)
+        self.assertGreater(sent[0], len(data))
+        self.assertLess(sent[1], sent[0] / 4)
+
     def test_an_upload_never_writes_through_a_link(self):
         self.write("outside/file", "kept")
         self.write("new/file", "changed")

@@ -13,7 +13,6 @@ namespace {
 // The first byte of a chunk.
 constexpr char raw_chunk = 'r';
 constexpr char compressed_chunk = 'z';
-constexpr char manifest_chunk = 'm';
 constexpr std::size_t chunk_checksum_size = 64;
 constexpr std::size_t chunk_time_size = 8;
 constexpr std::uint64_t chunk_account_flag = std::uint64_t{1} << 63;  // It is set in the time.
@@ -43,7 +42,7 @@ std::vector<Bytes> split_upload(ByteView stream) {
     std::string chunk(1, compressed.empty() ? raw_chunk : compressed_chunk);
     chunk += compressed.empty() ? raw : compressed.view();
     manifest += sha256_hex(chunk);
-    chunks.emplace_back(ByteView(chunk));
+    chunks.emplace_back(std::move(chunk));
   }
   chunks.emplace_back(ByteView(manifest));
   return chunks;

@@ -24,6 +24,8 @@ inline constexpr std::size_t role_upload_size_max = 256u << 20;
 inline constexpr std::size_t total_upload_size_max = 512u << 20;
 inline constexpr const char* upload_documents = "upload/";  // Their names begin so.
 
+inline constexpr char manifest_chunk = 'm';  // The first byte of a manifest. Checksums follow.
+
 // Returns where a task finds the upload, relative to its sandbox. Empty: the sandbox itself.
 std::string path_of(const Upload&);
 

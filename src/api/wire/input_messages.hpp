@@ -11,7 +11,7 @@
 
 namespace cluster::wire {
 
-// Stores one chunk under its checksum. The response is Done.
+// Stores one chunk under its checksum. For a manifest, a LogChunk lists the missing chunks.
 struct PutUploadChunk {
   std::string role{};  // Only jobs of this role can use it.
   std::string job{};   // The sender needs the permission to run this job, service or schedule.

@@ -14,6 +14,7 @@
 #include "api/wire/task_messages.hpp"
 #include "base/reasons/reasons.hpp"
 #include "client/jobs/job_finder.hpp"
+#include "client/jobs/upload_chunks.hpp"
 #include "client/receipts.hpp"
 #include "client/start.hpp"
 #include "client/transfers/uploads.hpp"
@@ -111,13 +112,9 @@ Op<JobSpec> upload_files(Call call, JobSpec spec, std::string name) {
   const auto packed = co_await call.blocking(pack);
   if (!packed) co_return packed.error();
   if (name.empty()) co_return spec;
-  const ChangeOptions unconditional;
-  // One chunk at a time leaves room in the log for everything else.
-  for (const Bytes& chunk : chunks) {
-    const wire::PutUploadChunk put{.role = role_of(spec), .job = name, .data = chunk};
-    const auto stored = co_await call.change<void>(put, unconditional);
-    if (!stored) co_return upload_error(stored.error());
-  }
+  const wire::PutUploadChunk put{.role = role_of(spec), .job = name};
+  const auto stored = co_await store_upload_chunks(call, put, std::move(chunks));
+  if (!stored) co_return upload_error(stored.error());
   co_return spec;
 }
 

@@ -113,13 +113,17 @@ std::vector<const DocumentRecord*> UploadCollector::unwanted_chunks(WallTime now
       latest = std::max(latest, until);
     }
   }
-  std::multimap<WallTime, const DocumentRecord*, std::greater<>> chunks;
+  // A client that sends a manifest again does not repeat its chunks.
+  std::set<std::string> awaiting_job;
   for (const DocumentRecord* chunk : documents_under(state_, upload_documents)) {
-    const WallTime until = used[chunk->name];
     const WallTime stored_at = decode_stored_chunk(chunk->value.view()).stored_at;
-    const bool awaits_job = stored_at > until && stored_at > now - upload_time_max;
-    chunks.emplace(awaits_job ? WallTime::max() : until, chunk);
+    if (stored_at <= used[chunk->name] || stored_at <= now - upload_time_max) continue;
+    awaiting_job.insert(chunk->name);
+    awaiting_job.insert_range(registry::documents_of_upload(state_, chunk->name));
   }
+  std::multimap<WallTime, const DocumentRecord*, std::greater<>> chunks;
+  for (const DocumentRecord* chunk : documents_under(state_, upload_documents))
+    chunks.emplace(awaiting_job.contains(chunk->name) ? WallTime::max() : used[chunk->name], chunk);
   std::vector<const DocumentRecord*> removals;
   std::map<std::string_view, std::size_t> of_roles;
   std::size_t total = 0;

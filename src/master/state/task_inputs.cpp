@@ -35,6 +35,11 @@ bool is_listed_for_removal(const ClusterState& state, const DocumentRecord& chun
          list->value.view().find(line_of_upload_removal(chunk)) != std::string_view::npos;
 }
 
+bool is_chunk_stored(const ClusterState& state, const std::string& name) {
+  const DocumentRecord* chunk = state.documents().get(name);
+  return chunk != nullptr && !is_listed_for_removal(state, *chunk);
+}
+
 Result<void> check_uploads(const ClusterState& state, const JobSpec& job) {
   std::map<std::string_view, const Upload*> uploads;
   for (const StageSpec& stage : job.stages) {
@@ -42,10 +47,7 @@ Result<void> check_uploads(const ClusterState& state, const JobSpec& job) {
   }
   // Each upload has a manifest and a last chunk that is not full.
   constexpr std::size_t chunks_max = job_upload_size_max / upload_chunk_size + 2 * job_uploads_max;
-  const auto is_stored = [&](const std::string& name) {
-    const DocumentRecord* chunk = state.documents().get(name);
-    return chunk != nullptr && !is_listed_for_removal(state, *chunk);
-  };
+  const auto is_stored = [&](const std::string& name) { return is_chunk_stored(state, name); };
   std::size_t chunks = 0;
   for (const auto& [digest, upload] : uploads) {
     const std::string what = "the upload \"" + upload->source + "\" ";

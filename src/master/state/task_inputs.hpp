@@ -21,6 +21,7 @@ std::vector<std::string> documents_of_upload(const ClusterState&, const std::str
 inline constexpr const char* upload_removals_document = "upload-removals";
 std::string line_of_upload_removal(const DocumentRecord& chunk);
 bool is_listed_for_removal(const ClusterState&, const DocumentRecord& chunk);
+bool is_chunk_stored(const ClusterState&, const std::string& name);  // False if it is listed so.
 
 // Fails unless all uploads of the job are stored for its role, and are within the limits.
 Result<void> check_uploads(const ClusterState&, const JobSpec&);

@@ -499,6 +499,21 @@ TEST_CASE("uploads stay while a job or a schedule has them", "[jobs][inputs]") {
   CHECK(world.has_uploads(scheduled));
 }
 
+TEST_CASE("a manifest that is stored again keeps its chunks", "[jobs][inputs]") {
+  InputWorld world;
+  const JobSpec again = world.uploaded("again");
+  world.pass(std::chrono::minutes(50));
+  const std::string name = document_of_chunk("", again.stages[0].settings.uploads[0].digest);
+  const Bytes value = encode_stored_chunk({world.wall, split_upload("again").back().view()});
+  world.apply(
+      SetDocument{name, value, world.state.documents().get(name)->revision, {}, world.wall});
+
+  world.collect_after(std::chrono::minutes(50));
+  CHECK(world.has_uploads(again));
+  world.collect_after(std::chrono::minutes(11));
+  CHECK_FALSE(world.has_uploads(again));
+}
+
 TEST_CASE("uploads of ended jobs stay until their space is needed", "[jobs][inputs]") {
   InputWorld world;
   const JobSpec ended = world.uploaded("ended");

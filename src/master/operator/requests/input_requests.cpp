@@ -2,6 +2,7 @@
 // one chunk, so that none keeps the leader busy.
 #include <algorithm>
 #include <set>
+#include <span>
 #include <utility>
 
 #include "api/model/caller.hpp"
@@ -54,6 +55,17 @@ std::string problem_of_upload_space(const ClusterState& state, const std::string
          "`downloads`";
 }
 
+// For a manifest, returns another that lists the chunks which the client must still send.
+wire::AdminBody response_to_chunk(const ClusterState& state, const std::string& name) {
+  const std::vector<std::string> names = registry::documents_of_upload(state, name);
+  if (names.empty()) return wire::Done{};
+  std::string missing(1, manifest_chunk);
+  for (const std::string& chunk : std::span(names).subspan(1)) {
+    if (!registry::is_chunk_stored(state, chunk)) missing += chunk.substr(chunk.rfind('/') + 1);
+  }
+  return wire::LogChunk{.data = Bytes(std::move(missing))};
+}
+
 void put_upload_chunk(const Call& call, const wire::PutUploadChunk& put) {
   if (!call.has_room()) return;
   if (put.data.empty() || put.data.size() > upload_chunk_size + 1) {
@@ -90,7 +102,7 @@ void put_upload_chunk(const Call& call, const wire::PutUploadChunk& put) {
         // request otherwise.
         const bool is_stored = result || (result.error().outcome != Outcome::maybe &&
                                           state.documents().contains(name));
-        reply(is_stored ? wire::AdminBody(wire::Done{})
+        reply(is_stored ? response_to_chunk(state, name)
                         : failure(Errc::overloaded, result.error().context));
       });
 }
