@@ -33,8 +33,8 @@ type DeploymentSettings struct {
 	HealthyMin *int `json:"healthy_min"`
 	// Percentage of instances that may run in addition. Nil: 100.
 	ExtraMax *int `json:"extra_max"`
-	// An instance counts as ready when it has been ready for this long. Default: 0 with health checks,
-	// and 5 s without, because a program that ends at once runs for a moment too.
+	// An instance counts as ready when it has been ready for this long. Default: 0 with health checks.
+	// Without, 5 s, or 1 s for version 1, because a failing program runs for a moment too.
 	HealthyFor *time.Duration `json:"healthy_for"`
 	// The deployment fails when no further new instance has become ready for this long. Pauses and
 	// waiting for people do not count. Nil: 600 s.
