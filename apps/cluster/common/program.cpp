@@ -160,13 +160,15 @@ int usage_error(const CLI::App& program, const CLI::ParseError& error) {
                fmt::format("{} (see `{} --help`)", words_of(program, error), command)});
 }
 
+std::string version_line() { return std::string("cluster ") + program_version(); }
+
 // Describing all commands takes longer than most of them run. So the program has only the command
 // `wanted`, if that can be added alone.
 std::unique_ptr<CliNode> make_program(const std::string& wanted = {}) {
   auto program = std::make_unique<CliNode>(
       "Run programs and jobs on many machines as if they were one.", "cluster");
   program->formatter(std::make_shared<HelpText>());
-  program->set_version_flag("--version", std::string("cluster ") + program_version());
+  program->set_version_flag("--version", version_line());
   program->require_subcommand(1);
   add_commands(CliCommand(program.get()), wanted);
   if (!wanted.empty() && std::ranges::count(names_in(*program), wanted) == 0) return make_program();
@@ -238,6 +240,10 @@ int run_program(int argc, char** argv) {
   std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
   if (words.size() == 2 && words.front() == "__complete") return print_completions(words.back());
   if (!words.empty() && words.front() == "version") words = {"--version"};
+  if (words.size() == 1 && words.front() == "--version") {
+    std::cout << with_called_name(version_line() + "\n");
+    return 0;
+  }
   const bool wants_help = !words.empty() && words.front() == "help";
   if (wants_help) words.erase(words.begin());
   const std::string first = words.empty() ? "" : words.front();

@@ -10,6 +10,14 @@ The package is built for asyncio: every object belongs to the event loop that wa
 `Runtime` was made. Programs without an event loop use `cluster.Blocking`. The package installs no
 signal handlers and prints nothing. Calls that wait release the GIL.
 """
+# These are imported on first use. Those of `Runtime`, `Log` and `Future` are not: a library that cannot be loaded is
+# reported at once, and hooks for the exit must be registered before the program's own, while its main thread runs.
+__lazy_modules__ = ["pylibcluster", *(f"pylibcluster.{name}" for name in """
+    _allocator _blocking _caller _client _cluster _enrollment _events _executor _functions.calls
+    _functions.copies _functions.executor _functions.nested _handlers _host_port _http.client
+    _log_client _log_host _log_options _machine _node _recipes _registry _replica _scheduler _sync_caller
+    _sync_calls _state _web _work _work_calls api""".split())]
+
 from pylibcluster import api
 from pylibcluster._allocator import Allocation, Allocator, ClaimRefusal, RoleUse
 from pylibcluster._blocking import Blocking
@@ -37,7 +45,6 @@ from pylibcluster._log_host import LogHost
 from pylibcluster._log_options import LogOptions, SnapshotPolicy
 from pylibcluster._machine import Entry, StateMachine
 from pylibcluster._node import AgentOptions, Node, NodeStatus, OtherMember
-from pylibcluster._options import show_fields
 from pylibcluster._recipes import Counter, Fence, LeaseLost, Lock, Turn, ticks, until_answered
 from pylibcluster._registry import (Batch, Change, Compare, Delete, KeyValue, Put, RangeResult,
                                     Read, Registry, TransactionResult, Watch)
@@ -76,5 +83,3 @@ __all__ = [
     "Actor", "Actors", "Call", "CallOptions", "FunctionOptions", "Functions", "Future", "current_call",
     "IncomingCall", "OutgoingCall", "WorkerFailed", "WrongCluster",
     "__version__", "api", "login", "make_secret", "piece_of", "ticks", "until_answered"]
-
-show_fields({name: globals()[name] for name in __all__ if name != "JobSpec"})

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Any, Callable, Mapping
 
 from pylibcluster._library import Arguments, c_string, check, ffi, lib, text
+from pylibcluster._options import show_fields
 from pylibcluster._resources import Resources
 
 _NEVER = 2**63 - 1
@@ -220,3 +221,6 @@ def _claim(arguments: Arguments, framework: str, agent: str, resources: str, rol
     claim.framework, claim.agent, claim.resources, claim.role = map(arguments.chars, (framework, agent, resources, role))
     claim.is_evictable = evictable
     return claim
+
+
+show_fields(globals())

@@ -20,7 +20,7 @@ from pylibcluster._functions.job import JobWorkers, Plan
 from pylibcluster._functions.sending import Modules, Pickler, by_value, main_script, read_files
 from pylibcluster._functions.workers import make_setup, refuse_in_worker
 from pylibcluster._library import listed
-from pylibcluster._options import check_options
+from pylibcluster._options import check_options, show_fields
 from pylibcluster._resources import Resources
 from pylibcluster._scheduler import setting_text
 from pylibcluster._submitter import ABANDON_AFTER
@@ -176,3 +176,6 @@ class Cluster(PoolExecutor):
                              environment={**own, **given.get("environment", {})}, files=read_files(given.get("files", ()))),
             modules=Modules(["cloudpickle", *given.get("modules", ())], with_data=True),
             shows_output=given.get("output", True), shows_progress=given.get("progress", False))
+
+
+show_fields(globals())

@@ -9,6 +9,7 @@ from typing import Any
 
 from pylibcluster._connection import milliseconds
 from pylibcluster._library import Arguments, c_string, check, ffi, lib, listed, text
+from pylibcluster._options import show_fields
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -60,3 +61,6 @@ async def login(directory: str | os.PathLike[str], token: str | None = None) -> 
     `PermissionDenied` if the token is not valid or the user is revoked."""
     arguments = Arguments()
     await asyncio.to_thread(lambda: check(lib.cluster_login(c_string(directory), arguments.chars(token))))
+
+
+show_fields(globals())

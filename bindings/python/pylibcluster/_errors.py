@@ -3,6 +3,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from pylibcluster._options import show_fields
 from pylibcluster._tables import ERROR_CODES
 
 
@@ -132,3 +133,6 @@ def with_reason(error: ClusterError, reason: Any) -> ClusterError:
 def error_named(word: str, message: str, may_have_been_applied: bool = False) -> ClusterError:
     """Takes a code as the HTTP API writes it: "not_found"."""
     return error_of(*ERROR_CODES.get(word, ERROR_CODES["failed"]), message, may_have_been_applied)
+
+
+show_fields(globals())

@@ -7,6 +7,7 @@ from typing import Any, AsyncIterator, Sequence
 
 from pylibcluster._errors import error_of
 from pylibcluster._library import Arguments, ffi, lib, listed, text
+from pylibcluster._options import show_fields
 from pylibcluster._runtime import Event, Part, Runtime, opening
 
 
@@ -102,3 +103,6 @@ class EventStream(Part):
         events, self._events = self._events, None
         if events is not None:
             lib.cluster_events_close(events)
+
+
+show_fields(globals())

@@ -9,6 +9,7 @@ from typing import Any, AsyncIterator
 
 from pylibcluster._errors import Closed, InvalidArgument
 from pylibcluster._library import Arguments, c_message, check, ffi, lib, text
+from pylibcluster._options import show_fields
 from pylibcluster._runtime import Event, Opening, Part, Runtime
 from pylibcluster._scheduler import Message, Task, data_of, message_of, task_states
 
@@ -158,3 +159,6 @@ class TaskExecutor(Part):
             self._end.cancel()
         self._runtime._forget(self._tag)
         self._news.set()
+
+
+show_fields(globals())

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
 from pylibcluster._errors import Cancelled, Closed, ClusterError, InvalidArgument
 from pylibcluster._library import bytes_at, c_message, described, lib, text
 from pylibcluster._loop_thread import WOULD_DEADLOCK
+from pylibcluster._options import show_fields
 from pylibcluster._runtime import Event, is_async, outlast_cancellation
 from pylibcluster._work_calls import Body, Streams, slice_of
 
@@ -168,3 +169,6 @@ class Server:
             lib.cluster_work_fail(self._work._work, number, failure.code, c_message(str(failure.args[0])))
         else:
             lib.cluster_work_fail(self._work._work, number, lib.CLUSTER_E_FAILED, described(failure))
+
+
+show_fields(globals())

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Awaitable, Callable, Literal
 
 from pylibcluster._errors import error_of
 from pylibcluster._library import Arguments, check, described, lib, text
+from pylibcluster._options import show_fields
 
 if TYPE_CHECKING:
     from pylibcluster._runtime import Event, Runtime
@@ -158,3 +159,6 @@ class Dials:
 
         threading.Thread(target=call, name="cluster-dial", daemon=True).start()
         return future
+
+
+show_fields(globals())

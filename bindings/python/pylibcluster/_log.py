@@ -12,7 +12,7 @@ from pylibcluster._errors import TimedOut
 from pylibcluster._library import Arguments, FilePath, bytes_of, ffi, lib, refused
 from pylibcluster._log_options import LogOptions, fill_settings
 from pylibcluster._machine import Entry, MachineDriver, entries_of
-from pylibcluster._options import check_options
+from pylibcluster._options import check_options, show_fields
 from pylibcluster._replica import LogHandle, LogView, log_options
 from pylibcluster._runtime import Event, Part, Runtime, opening
 from pylibcluster._state_bridge import StateBridge
@@ -349,3 +349,6 @@ class Log(LogView):
 
     def _end(self, handle: Any) -> None:
         lib.cluster_log_close(handle)
+
+
+show_fields(globals())

@@ -8,7 +8,7 @@ from typing import Any, Callable, Mapping, Unpack
 from pylibcluster._library import Arguments, FilePath, copied_text, ffi, lib
 from pylibcluster._log import Log, positions_of
 from pylibcluster._log_options import LogOptions, set_or_turn_off
-from pylibcluster._options import check_options
+from pylibcluster._options import check_options, show_fields
 from pylibcluster._replica import LogHandle, peer_rows
 from pylibcluster._runtime import Runtime, opening
 from pylibcluster._state_waits import checked_in_own_thread
@@ -112,3 +112,6 @@ class LogHost(LogHandle):
 
     def _end(self, handle: Any) -> None:
         lib.cluster_log_host_close(handle)
+
+
+show_fields(globals())

@@ -7,6 +7,7 @@ from typing import Any, Mapping, TypedDict
 from pylibcluster._errors import InvalidArgument
 from pylibcluster._library import Arguments
 from pylibcluster._machine import StateMachine
+from pylibcluster._options import show_fields
 from pylibcluster._replica import member_options, unsigned
 from pylibcluster._state import ReplicatedState
 
@@ -83,3 +84,6 @@ def fill_settings(arguments: Arguments, options: Any, given: Mapping[str, Any]) 
             setattr(options, name + "_ms", round(seconds * 1000))
     member_options(arguments, options, given.get("priority"), given.get("label"), given.get("addresses"))
     (given.get("snapshots") or SnapshotPolicy())._fill(options)
+
+
+show_fields(globals())

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Callable, Sequence
 
 from pylibcluster._library import Arguments, bytes_at, described, lib
+from pylibcluster._options import show_fields
 from pylibcluster._runtime import Event
 from pylibcluster._state_waits import in_own_thread
 
@@ -154,3 +155,6 @@ class MachineDriver:
             return await in_own_thread(self._machine.snapshot)
         except Exception:
             return self._machine.snapshot()
+
+
+show_fields(globals())

@@ -1,6 +1,8 @@
 """A node: one program's place in a cluster that the program's copies form by themselves."""
 from __future__ import annotations
 
+__lazy_modules__ = ["pylibcluster._client", "pylibcluster._functions.copies"]
+
 import asyncio
 import pathlib
 from dataclasses import dataclass, replace
@@ -15,7 +17,7 @@ from pylibcluster._functions.copies import FunctionOptions, Functions
 from pylibcluster._functions.workers import refuse_in_worker
 from pylibcluster._library import Arguments, FilePath, c_string, check, ffi, lib, listed, text
 from pylibcluster._replica import log_times, roles
-from pylibcluster._options import check_options
+from pylibcluster._options import check_options, show_fields
 from pylibcluster._registry import Registry
 from pylibcluster._runtime import Event, Guard, Opening, Part, Runtime, opening
 from pylibcluster._scheduler import (Scheduler, SchedulerOptions, Task, TaskOptions, TaskUpdate,
@@ -395,3 +397,6 @@ class Node(Part):
                 self._guard.end(kind)
         finally:
             await self.close()
+
+
+show_fields(globals())

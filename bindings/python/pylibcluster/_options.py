@@ -1,12 +1,16 @@
 """Checks the options of calls, and adds the fields of classes to their `help` texts."""
 from __future__ import annotations
 
+__lazy_modules__ = ["difflib"]
+
 import difflib
 import functools
 import inspect
 import re
 import sys
 from typing import Any, Iterable, Mapping
+
+_documented: set[type] = set()
 
 
 def check_options(call: str, given: Iterable[str], options: type, *others: str) -> None:
@@ -42,20 +46,30 @@ def _comments(kind: type) -> dict[str, str]:
     return found
 
 
-def show_fields(names: Mapping[str, Any]) -> None:
-    """Adds the fields of these classes, with types and comments, to their docstrings for `help`."""
-    for kind in names.values():
-        if not isinstance(kind, type):
-            continue
-        fields = {name: getattr(type_of, "__forward_arg__", type_of)
-                  for name, type_of in inspect.get_annotations(kind).items()
-                  if not name.startswith("_")}
-        if not fields:
-            continue
+class _DocWithFields:
+    """Makes a docstring only when it is read, because that needs the source."""
+
+    def __init__(self, own: object) -> None:
+        self._own = [inspect.cleandoc(own), ""] if isinstance(own, str) else []
+
+    def __get__(self, instance: object, kind: type) -> str:
         comments = _comments(kind)
-        lines = [f"    {name}: {type_of}" + (f"  # {comments[name]}" if comments.get(name) else "")
-                 for name, type_of in fields.items()]
-        # A dataclass without a docstring has its signature there, which `help` shows anyway.
-        has_text = kind.__doc__ is not None and not kind.__doc__.startswith(kind.__name__ + "(")
-        own = [inspect.cleandoc(kind.__doc__ or ""), ""] if has_text else []
-        kind.__doc__ = "\n".join([*own, "Fields:", *lines])
+        lines = [f"    {name}: {getattr(type_of, '__forward_arg__', type_of)}"
+                 + (f"  # {comments[name]}" if comments.get(name) else "")
+                 for name, type_of in inspect.get_annotations(kind).items() if not name.startswith("_")]
+        return "\n".join([*self._own, "Fields:", *lines])
+
+
+def show_fields(names: Mapping[str, Any]) -> None:
+    """Adds the fields of the package's classes among these names to their docstrings, for `help`."""
+    for name, kind in names.items():
+        if name.startswith("_") or not isinstance(kind, type) or not kind.__module__.startswith("pylibcluster."):
+            continue
+        if kind in _documented or all(field.startswith("_") for field in inspect.get_annotations(kind)):
+            continue
+        _documented.add(kind)
+        # A class without a docstring may have its signature there, which `help` shows anyway.
+        own = vars(kind).get("__doc__")
+        doc = _DocWithFields(None if isinstance(own, str) and own.startswith(kind.__name__ + "(") else own)
+        # `help` does not call the descriptor of a class with another metaclass.
+        setattr(kind, "__doc__", doc if type(kind) is type else doc.__get__(None, kind))

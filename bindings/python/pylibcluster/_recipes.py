@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, AsyncIterator, Awaitable, Callable, Seque
 
 from pylibcluster._errors import Cancelled, ClusterError, InvalidArgument
 from pylibcluster._library import Arguments, ffi, lib
+from pylibcluster._options import show_fields
 from pylibcluster._runtime import Event, Guard
 
 if TYPE_CHECKING:
@@ -217,3 +218,6 @@ async def until_answered(ask: Callable[[], Awaitable[_Answer]]) -> _Answer:
                                     lib.CLUSTER_E_UNREACHABLE):
                 raise
             await asyncio.sleep(0.05)
+
+
+show_fields(globals())

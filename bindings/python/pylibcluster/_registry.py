@@ -8,7 +8,7 @@ from typing import Any, AsyncIterator, Mapping, Sequence, Unpack
 from pylibcluster._errors import Truncated
 from pylibcluster._library import Arguments, FilePath, bytes_at, check, ffi, lib
 from pylibcluster._replica import LogView, address_of, log_options, member_options
-from pylibcluster._options import check_options
+from pylibcluster._options import check_options, show_fields
 from pylibcluster._recipes import Lock, Turn
 from pylibcluster._runtime import Event, Opening, Part, Runtime, opening
 from pylibcluster._work import Work, WorkOptions
@@ -549,3 +549,6 @@ class Registry(LogView):
         registry, self._registry, self._log = self._registry, None, None
         if registry is not None and not self._is_of_node:
             lib.cluster_registry_close(registry)
+
+
+show_fields(globals())

@@ -7,6 +7,7 @@ from typing import Any, Callable, Mapping
 
 from pylibcluster._errors import Closed, InvalidArgument
 from pylibcluster._library import Arguments, FilePath, check, copied_text, ffi, lib, text
+from pylibcluster._options import show_fields
 from pylibcluster._runtime import Event, Part
 from pylibcluster._state_waits import in_own_thread, to_the_end
 
@@ -261,3 +262,6 @@ class LogView(LogHandle):
 
     async def transfer_leadership(self, member: int, *, timeout: float | None = None) -> None:
         await self._ask(lib.cluster_log_transfer, lambda event: None, member, timeout=timeout)
+
+
+show_fields(globals())

@@ -14,7 +14,7 @@ from typing import Any, AsyncIterator, Mapping, Sequence, TypedDict, Unpack
 
 from pylibcluster._errors import Closed, ClusterError, InvalidArgument
 from pylibcluster._library import Arguments, c_string, check, ffi, lib, listed, text
-from pylibcluster._options import check_options
+from pylibcluster._options import check_options, show_fields
 from pylibcluster._resources import Resources, size_of, why_too_large
 from pylibcluster._runtime import Event, Opening, Part, Runtime
 
@@ -501,3 +501,6 @@ def fill_task(arguments: Arguments, row: Any, task: Task) -> None:
     arguments.fill(row.data, task.data)
     if task.settings:
         row.settings = arguments.chars(json.dumps(dict(task.settings), default=setting_text))
+
+
+show_fields(globals())

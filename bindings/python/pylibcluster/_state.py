@@ -8,6 +8,7 @@ from typing import BinaryIO, Callable, Iterable
 
 from pylibcluster._library import FilePath
 from pylibcluster._machine import Entry
+from pylibcluster._options import show_fields
 
 #: Writes one view of a state to the file that it is given.
 SnapshotJob = Callable[[BinaryIO], object]
@@ -122,3 +123,6 @@ class SessionStore(abc.ABC):
     @abc.abstractmethod
     def load_sessions(self) -> Iterable[tuple[bytes, bytes]]:
         """Returns all committed keys with their values, in any order."""
+
+
+show_fields(globals())

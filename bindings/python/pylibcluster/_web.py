@@ -5,6 +5,7 @@ from dataclasses import asdict, dataclass, field
 from typing import Any
 
 from pylibcluster._library import Arguments
+from pylibcluster._options import show_fields
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,3 +47,6 @@ def web_options(arguments: Arguments, web: WebOptions | str) -> Any:
     for name, value in values.items():
         setattr(options, name, value if isinstance(value, bool) else arguments.chars(value))
     return options
+
+
+show_fields(globals())

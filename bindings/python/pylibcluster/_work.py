@@ -12,7 +12,7 @@ from typing import (TYPE_CHECKING, Any, Awaitable, Callable, Coroutine, Mapping,
 from pylibcluster._errors import Closed, ClusterError, InvalidArgument, TimedOut
 from pylibcluster._handlers import Handler, Server
 from pylibcluster._library import Arguments, bytes_of, c_message, c_string, check, ffi, lib, text
-from pylibcluster._options import check_options
+from pylibcluster._options import check_options, show_fields
 from pylibcluster._runtime import Event, Part, is_async
 from pylibcluster._work_calls import Body, OutgoingCall, Target
 
@@ -511,3 +511,6 @@ class Work(Part):
             pass  # The registry is gone, and this copy's lease ends by itself.
         finally:
             await self.close()
+
+
+show_fields(globals())

@@ -16,7 +16,7 @@ from pylibcluster._errors import InvalidArgument
 from pylibcluster._functions.future import Future, Port, Request
 from pylibcluster._functions.sending import Pickler
 from pylibcluster._functions.values import METHOD, Dumps, Parts, context, joined
-from pylibcluster._options import check_options
+from pylibcluster._options import check_options, show_fields
 
 _Result = TypeVar("_Result")
 _Actor = TypeVar("_Actor")
@@ -228,3 +228,6 @@ class Actor:
         if method.startswith("_") or not callable(getattr(self._actors._kind, method, None)):
             raise AttributeError(f"this actor has no public method {method}")
         return lambda *args, **kwargs: self._actors._call(self._name, method, args, kwargs)
+
+
+show_fields(globals())

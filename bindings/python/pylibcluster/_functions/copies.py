@@ -20,7 +20,7 @@ from pylibcluster._functions.future import Future
 from pylibcluster._functions.sending import Modules, Pickler, main_script
 from pylibcluster._functions.workers import LocalWorkers, make_setup, refuse_in_worker
 from pylibcluster._library import Arguments, FilePath, check, lib
-from pylibcluster._options import check_options
+from pylibcluster._options import check_options, show_fields
 from pylibcluster._runtime import Part, Runtime
 from pylibcluster._work import Work, WorkOptions
 
@@ -178,3 +178,6 @@ class Functions(PoolExecutor, Part):
                 for future in reversed(self._started().engine.pending.copy().values()):
                     future._has_key or future.stop()
             await self.close()
+
+
+show_fields(globals())

@@ -17,6 +17,7 @@ from pylibcluster._functions.future import Future
 from pylibcluster._functions.nested import current_call
 from pylibcluster._functions.sending import Pickler
 from pylibcluster._library import FilePath, lib
+from pylibcluster._options import show_fields
 from pylibcluster._runtime import Event
 
 SHOW_EVERY = 0.2
@@ -174,3 +175,6 @@ class PoolExecutor(Caller):
             self.shutdown()
         else:  # Ctrl-C, or the program is to exit.
             self.terminate_workers()
+
+
+show_fields(globals())
