@@ -78,9 +78,9 @@ class RaftMember {
     for (;;) turn();
   }
 
-  bench::LoadResult run_load(int callers) {
+  bench::LoadResult run_load(int callers, std::vector<pid_t> followers) {
     while (raft_state(&raft_) != RAFT_LEADER) turn();
-    book_.emplace(settings_.seconds, ::getpid());
+    book_.emplace(settings_.seconds, ::getpid(), std::move(followers));
     unsent_ = static_cast<unsigned>(callers);
     asked_.assign(unsent_, Clock::now());
     for (; !asked_.empty(); turn()) submit();
@@ -148,10 +148,12 @@ bool run_members(const bench::Settings& settings) {
   bench::Child leader([&](const auto&) {
     static RaftMember member(settings, 1, ports);  // Its threads run until the process ends.
     for (const int callers : settings.callers) {
-      const bench::LoadResult load = member.run_load(callers);
-      std::printf(R"({"bench":"libraft","callers":%d,"ops_per_s":%.0f,"p50_us":%.0f,"p99_us":%.0f})"
+      const bench::LoadResult load = member.run_load(callers, {second.id(), third.id()});
+      std::printf(R"({"bench":"libraft","callers":%d,"ops_per_s":%.0f,"p50_us":%.0f,"p99_us":%.0f,)"
+                  R"("cpu_us_per_op":%.2f})"
                   "\n",
-                  callers, ops_per_s(load), load.p50_us, load.p99_us);
+                  callers, ops_per_s(load), load.p50_us, load.p99_us,
+                  load.all_cpu_us / static_cast<double>(load.count));
     }
   });
   return leader.wait(40 + settings.seconds * 2 * static_cast<double>(settings.callers.size()));

@@ -9,8 +9,8 @@
 // The log is truncated as the default `SnapshotPolicy` would. With `--warm`, the measurement begins
 // after three truncations, when the journal recycles its segments.
 //
-// The mode `propose` is like `log`, with proposals to a counter instead of appends. Workers call
-// the counter; in the mode `inline` the node thread does, which also runs the callers.
+// The mode `propose` is like `log`, with proposals to a counter instead of appends. Its callers
+// are continuations; in the mode `threads` they are threads that wait. All settings are defaults.
 //
 // Prints one JSON line for each figure: the repetition with the median operations per second. The
 // directory selects the disk to measure. `--slow-sync` delays every sync of these programs.
@@ -55,7 +55,7 @@ std::vector<std::string> words_of(const std::string& text) {
   std::exit(2);
 }
 
-bool proposes(const std::string& mode) { return mode == "propose" || mode == "inline"; }
+bool proposes(const std::string& mode) { return mode == "propose" || mode == "threads"; }
 
 bool take_switch(const std::string& flag, Settings& settings) {
   const std::map<std::string, bool*> switches = {{"--remote", &settings.remote},
@@ -135,6 +135,8 @@ void print(const Settings& settings, const std::string& mode, int callers,
   std::printf("\"ops_per_s\":%.0f,\"p50_us\":%.0f,\"p99_us\":%.0f,\"leader_cpu_us_per_op\":%.2f,",
               rate, load.p50_us, load.p99_us,
               load.count > 0 ? load.leader_cpu_us / static_cast<double>(load.count) : 0);
+  if (!is_remote && mode != "bare" && load.count > 0)
+    std::printf("\"cpu_us_per_op\":%.2f,", load.all_cpu_us / static_cast<double>(load.count));
   if (!runs.empty()) {
     const auto [slowest, fastest] = std::ranges::minmax(runs, {}, bench::ops_per_s);
     std::printf("\"ops_per_s_min\":%.0f,\"ops_per_s_max\":%.0f,", ops_per_s(slowest),
@@ -157,7 +159,7 @@ void run_loads(const Settings& settings) {
     for (const std::string& mode : settings.modes) {
       Settings own = settings;
       own.propose = proposes(mode);
-      own.apply_inline = mode == "inline";
+      own.blocks = mode == "threads";
       auto loads = mode == "bare" ? run_bare(own) : mode == "etcd" ? run_etcd(own) : run_log(own);
       auto& of_mode = runs[mode];
       of_mode.resize(loads.size());

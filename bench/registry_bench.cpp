@@ -28,7 +28,6 @@ namespace {
 cluster::Runtime plain_runtime() {
   cluster::RuntimeOptions options;
   options.security = cluster::Insecure{};
-  options.deliver_on_node_thread = true;
   return cluster::Runtime::threads(options);
 }
 

@@ -3,6 +3,7 @@
 #include <ctime>
 
 #include <algorithm>
+#include <utility>
 
 namespace bench {
 
@@ -54,8 +55,9 @@ double median(std::vector<double> values) {
   return values[values.size() / 2];
 }
 
-LoadBook::LoadBook(double length, pid_t leader)
+LoadBook::LoadBook(double length, pid_t leader, std::vector<pid_t> followers)
     : leader_(leader),
+      followers_(std::move(followers)),
       begin_(Clock::now() + seconds(std::min(0.3, length / 5))),
       end_(begin_ + seconds(length)),
       last_(begin_) {}
@@ -64,6 +66,7 @@ void LoadBook::done(Clock::time_point asked, Clock::time_point now) {
   if (now < begin_) return;
   if (cpu_at_begin_ < 0) {
     cpu_at_begin_ = processor_micros(leader_);
+    followers_at_begin_ = followers_micros();
     begin_ = last_ = now;
     return;
   }
@@ -72,14 +75,22 @@ void LoadBook::done(Clock::time_point asked, Clock::time_point now) {
   if (now >= end_) cpu_at_last_ = processor_micros(leader_);
 }
 
+double LoadBook::followers_micros() const {
+  double sum = 0;
+  for (const pid_t follower : followers_) sum += processor_micros(follower);
+  return sum;
+}
+
 LoadResult LoadBook::result() const {
-  return LoadResult{.is_done = true,
-                    .count = latencies_.count(),
-                    .failed = failed_,
-                    .seconds = micros(last_ - begin_) / 1e6,
-                    .p50_us = latencies_.quantile(0.5),
-                    .p99_us = latencies_.quantile(0.99),
-                    .leader_cpu_us = cpu_at_last_ - cpu_at_begin_};
+  return LoadResult{
+      .is_done = true,
+      .count = latencies_.count(),
+      .failed = failed_,
+      .seconds = micros(last_ - begin_) / 1e6,
+      .p50_us = latencies_.quantile(0.5),
+      .p99_us = latencies_.quantile(0.99),
+      .leader_cpu_us = cpu_at_last_ - cpu_at_begin_,
+      .all_cpu_us = cpu_at_last_ - cpu_at_begin_ + followers_micros() - followers_at_begin_};
 }
 
 }  // namespace bench

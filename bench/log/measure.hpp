@@ -41,6 +41,7 @@ struct LoadResult {
   double p50_us = 0;
   double p99_us = 0;
   double leader_cpu_us = 0;  // The time of the leader's whole process during the load.
+  double all_cpu_us = 0;     // The same with the followers.
 };
 
 constexpr std::size_t loads_max = 16;
@@ -57,7 +58,7 @@ double median(std::vector<double>);
 // a load does not count.
 class LoadBook {
  public:
-  LoadBook(double seconds, pid_t leader);
+  LoadBook(double seconds, pid_t leader, std::vector<pid_t> followers = {});
 
   bool is_over(Clock::time_point now) const { return now >= end_; }
   void done(Clock::time_point asked, Clock::time_point now);
@@ -65,7 +66,11 @@ class LoadBook {
   LoadResult result() const;
 
  private:
+  double followers_micros() const;
+
   pid_t leader_;
+  std::vector<pid_t> followers_;
+  double followers_at_begin_ = 0;
   Clock::time_point begin_;
   Clock::time_point end_;
   Clock::time_point last_;

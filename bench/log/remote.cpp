@@ -55,7 +55,6 @@ LoadResult run_remote_load(const Settings& settings, std::uint16_t port, int cal
                            pid_t leader) {
   cluster::RuntimeOptions options;
   options.security = security_of(settings, "cluster:client:bench");
-  options.deliver_on_node_thread = true;
   cluster::Runtime runtime = cluster::Runtime::threads(options);
   std::vector<cluster::LogClient> clients;
   for (int i = 0; i < std::min(callers, clients_max); ++i) {

@@ -81,14 +81,12 @@ Replica::Replica(const Settings& settings, std::size_t number,
                  const std::vector<std::uint16_t>& ports, ReplicaView& view) {
   cluster::RuntimeOptions runtime;
   runtime.security = security_of(settings, "cluster:member:" + std::to_string(number + 1));
-  runtime.deliver_on_node_thread = true;
   if (settings.verbose) sink_ = std::make_unique<StderrSink>();
   runtime.log_sink = sink_.get();
   runtime_ = std::make_unique<cluster::Runtime>(cluster::Runtime::threads(runtime));
   auto options = log_options(settings, number, ports);
   if (settings.propose) state_ = std::make_unique<CommandCounter>();
   options.state = state_.get();
-  if (settings.apply_inline) options.apply_on = host().delivery();
   cluster::runtime::ListenerId listener;
   cluster::runtime::run_on_node(host(), [&] {
     listener = must(host().transport().listen({"127.0.0.1", ports[number]}));
@@ -123,12 +121,12 @@ namespace {
 // answers.
 class Load {
  public:
-  Load(const Settings& settings, cluster::Log& log, int callers)
+  Load(const Settings& settings, cluster::Log& log, int callers, std::vector<pid_t> followers = {})
       : log_(log),
         proposes_(settings.propose),
         payload_(std::string(settings.size, 'x')),
         open_(callers),
-        book_(settings.seconds, ::getpid()) {
+        book_(settings.seconds, ::getpid(), std::move(followers)) {
     for (int i = 0; i < callers; ++i) append(Clock::now());
   }
   LoadResult wait() {
@@ -158,6 +156,29 @@ class Load {
   std::atomic<int> open_;
   LoadBook book_;  // Used only by continuations, one at a time.
 };
+
+// Callers that are threads, and wait for each result.
+LoadResult run_threads(const Settings& settings, cluster::Log& log, int callers,
+                       std::vector<pid_t> followers) {
+  const cluster::Bytes payload(std::string(settings.size, 'x'));
+  LoadBook book(settings.seconds, ::getpid(), std::move(followers));
+  std::mutex mutex;
+  std::vector<std::jthread> threads;
+  threads.reserve(static_cast<std::size_t>(callers));
+  for (int i = 0; i < callers; ++i) {
+    threads.emplace_back([&] {
+      for (auto asked = Clock::now(); !book.is_over(asked);) {
+        const bool is_done = log.propose(payload).get().has_value();
+        const std::lock_guard lock(mutex);
+        const auto now = Clock::now();
+        is_done ? book.done(asked, now) : book.failed();
+        asked = now;
+      }
+    });
+  }
+  threads.clear();
+  return book.result();
+}
 
 // A truncation reads an old entry, which the benchmark's own stores do not keep.
 bool can_truncate(const Settings& settings) {
@@ -210,7 +231,11 @@ std::vector<LoadResult> run_log(const Settings& settings) {
     state.is_ready = true;
     if (settings.remote) return wait_for_end();
     for (std::size_t i = 0; i < settings.callers.size(); ++i) {
-      state.results.loads[i] = Load(settings, replica.log(), settings.callers[i]).wait();
+      const int callers = settings.callers[i];
+      const std::vector followers{second.id(), third.id()};
+      state.results.loads[i] = settings.blocks
+                                   ? run_threads(settings, replica.log(), callers, followers)
+                                   : Load(settings, replica.log(), callers, followers).wait();
       if (settings.verbose) replica.tell_groups(0);
     }
   });

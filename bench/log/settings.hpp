@@ -18,7 +18,7 @@ struct Settings {
   std::string store = "default";  // "default", "lmdb", "file" or "null" (stores.hpp).
   double slow_sync_ms = 0;        // Added to every sync of all processes.
   bool propose = false;           // The replicas have a state, and the callers propose.
-  bool apply_inline = false;      // The node thread calls that state, not a worker.
+  bool blocks = false;            // Each caller is a thread that waits for its result.
   bool warm = false;              // Measure only after the log has been truncated.
   bool remote = false;            // Run the callers in a separate process, over TCP.
   bool tls = false;               // Use certificates on every connection of the log.

@@ -63,18 +63,21 @@ def log(setup: Setup) -> list[Record]:
 def propose(setup: Setup) -> list[Record]:
     go_peers = programs.peers(setup.build)
     seconds, repeats = (0.3, 1) if setup.quick else (2, 5)
-    peers = [[go_peers, "-system", system, "-dir", "DIR", "-duration", f"{seconds}s"]
-             for system in ("go", "hashicorp", "dragonboat")]
+    commands: list[list[object]] = [[*log_bench(setup, seconds), "--mode", "log,propose,threads", "--repeats", 1]]
     if libraft := programs.libraft(setup.build):
-        peers.append([libraft, "DIR", str(seconds)])
+        commands.append([libraft, "DIR", seconds])
     else:
         print("tools/bench: libraft is left out; install libraft-dev and libuv1-dev", file=sys.stderr)
-    records = setup.run(*log_bench(setup, seconds), "--mode", "log,propose,inline", "--repeats", repeats)
+    commands += [[go_peers, "-system", system, "-dir", "DIR", "-duration", f"{seconds}s"]
+                 for system in ("go", "hashicorp", "dragonboat")]
     runs: dict[tuple[str, int], list[Record]] = {}
-    for command in peers * repeats:
-        for record in setup.run(*command):
-            runs.setdefault((record["bench"], record["callers"]), []).append(record)
-    return [*records, *map(median_run, runs.values())]
+    with tempfile.TemporaryDirectory() as folder:
+        python = programs.python_with("libcluster", setup.build, folder)
+        commands.append([*python, programs.ROOT / "bench/propose_bench.py", "DIR", seconds])
+        for command in commands * repeats:
+            for record in setup.run(*command):
+                runs.setdefault((record["bench"], record["callers"]), []).append(record)
+    return list(map(median_run, runs.values()))
 
 
 def state(setup: Setup) -> list[Record]:

@@ -82,11 +82,16 @@ def log(records: list[Record]) -> Section:
 
 
 def propose(records: list[Record]) -> Section:
-    section = loads(records, ("propose", "log"), "append", "proposals")
     native = {"libraft": "libraft"} if any(one["bench"] == "libraft" for one in records) else {}
-    section.details = rate_ranges(records, {
-        "log": "`append`", "propose": "`propose`", "inline": "`propose`, applied on the node thread",
-        "go": "`Propose` from Go", "hashicorp": "hashicorp/raft", "dragonboat": "dragonboat", **native})
+    peer = "libraft" if native else "dragonboat"
+    section = loads(records, ("propose", peer), peer, "proposals")
+    labels = {"log": "`append`", "propose": "`propose`", "threads": "`propose` from blocking threads",
+              "go": "`Propose` from Go", "python": "`propose` from Python", "hashicorp": "hashicorp/raft",
+              "dragonboat": "dragonboat", **native}
+    section.details = rate_ranges(records, labels) + "\n\n" + table(
+        ["CPU time of all replicas for each (µs)", *CALLERS.values()],
+        [[label, *(find(records, name, callers=count)["cpu_us_per_op"] for count in CALLERS)]
+         for name, label in labels.items()])
     section.headline = None
     return section
 

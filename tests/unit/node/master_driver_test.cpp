@@ -15,6 +15,7 @@
 #include "api/admin/client.hpp"
 #include "api/model/format.hpp"
 #include "api/wire/agent_messages.hpp"
+#include "api/wire/home_messages.hpp"
 #include "cluster/node.hpp"
 #include "cluster/runtime.hpp"
 #include "cluster/scheduler.hpp"
@@ -266,6 +267,12 @@ class PlayedAgent final : public runtime::SessionHandler {
   }
   void on_message(SessionId session, Bytes bytes) override {
     if (session != session_) return;
+    // It uses no home, so it leaves a master that does not serve it directly.
+    if (wire::is_home_message(bytes.view())) {
+      if (wire::decode_home_notice(bytes.view())->kind != wire::HomeNotice::Kind::hold) return;
+      host_.transport().close(session_);
+      return dial_soon();
+    }
     auto message = wire::decode_agent_message(bytes.view());
     if (!message) return diary_.write("garbage");
     if (const auto* redirect = message->get_if<wire::AgentRedirect>()) {

@@ -65,9 +65,15 @@ TEST_CASE("a version that fails is rolled back, and never lowers the number of r
   CHECK_THAT(world.change("web", Action::rollback), Contains("rolled back already"));
 }
 
-TEST_CASE("an instance without health checks counts after some seconds") {
+TEST_CASE("an instance without health checks counts after some seconds, or one at first") {
   ServiceWorld world(1, {});
   world.deploy(world.job("web", "one", 1));
+  world.run(8);
+  CHECK(world.deployment("web") == DeploymentState::running);
+  world.run(15);
+  CHECK(world.deployment("web") == DeploymentState::succeeded);
+
+  world.deploy(world.job("web", "two", 1));
   world.run(40);
   CHECK(world.deployment("web") == DeploymentState::running);
   world.run(30);
@@ -79,7 +85,7 @@ TEST_CASE("a new leader counts at once only the instances that have run for long
   world.deploy(world.job("old", "one", 1));
   world.run(600);
   world.deploy(world.job("young", "one", 1));
-  world.run(20);
+  world.run(8);
 
   world.lead();
   world.step();
