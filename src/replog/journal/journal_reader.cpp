@@ -102,7 +102,7 @@ Result<LogEntry> EntryReader::entry(std::uint32_t index, Position at) {
   if (std::exchange(row_, &row) != &row) entries_ = read_row(row);
   if (!entries_) return entries_.error();
   LogEntry found = entries_->entry(at);
-  // Whoever keeps one entry should not keep its whole run in memory.
+  // A copy keeps one entry from holding its whole run in memory.
   if (row.is(RecordKind::run) && found.value.kind == Kind::data)
     found.value.data = Bytes(found.value.data.view());
   return found;

@@ -32,7 +32,7 @@ struct FoundGroup {
   std::string damage;  // A description for people; empty: the group is sound.
 
   bool is_sound() const { return damage.empty(); }
-  std::vector<PositionRange> damaged_entries() const;  // Those of `damaged_rows`.
+  std::vector<PositionRange> damaged_entries() const;  // Lists the positions of `damaged_rows`.
 };
 
 enum class Ending : std::uint8_t {
