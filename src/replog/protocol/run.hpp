@@ -18,14 +18,14 @@ inline constexpr std::size_t run_bytes_max = 256u << 10;  // Limits its list.
 inline constexpr std::size_t run_items_wanted = 8;
 
 // A list is the number of its items, and then each after its size.
-template <std::ranges::sized_range Items>
-std::size_t size_of_run_list(const Items& items) {
+template <std::ranges::sized_range Range>
+std::size_t size_of_run_list(const Range& items) {
   std::size_t size = size_of_number(std::ranges::size(items));
   for (const ByteView item : items) size += size_of_number(item.size()) + item.size();
   return size;
 }
-template <std::ranges::sized_range Items>
-void write_run_list(const Items& items, ByteWriter& out) {
+template <std::ranges::sized_range Range>
+void write_run_list(const Range& items, ByteWriter& out) {
   out.number(std::ranges::size(items));
   for (const ByteView item : items) out.text(item);
 }
