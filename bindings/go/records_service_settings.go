@@ -34,7 +34,7 @@ type DeploymentSettings struct {
 	// Percentage of instances that may run in addition. Nil: 100.
 	ExtraMax *int `json:"extra_max"`
 	// An instance counts as ready when it has been ready for this long. Default: 0 with health checks.
-	// Without, 5 s, or 1 s for version 1, because a failing program runs for a moment too.
+	// Without, 5 s, because a failing program runs briefly too; 1 s in a first deployment.
 	HealthyFor *time.Duration `json:"healthy_for"`
 	// The deployment fails when no further new instance has become ready for this long. Pauses and
 	// waiting for people do not count. Nil: 600 s.

@@ -36,7 +36,7 @@ struct DeploymentSettings {
   std::uint32_t healthy_min = 100;  // Percentage of the instances that are always ready.
   std::uint32_t extra_max = 100;    // Percentage of instances that may run in addition.
   // An instance counts as ready when it has been ready for this long. Default: 0 with health
-  // checks. Without, 5 s, or 1 s for version 1, because a failing program runs for a moment too.
+  // checks. Without, 5 s, because a failing program runs briefly too; 1 s in a first deployment.
   std::optional<Duration> healthy_for{};
   // The deployment fails when no further new instance has become ready for this long. Pauses and
   // waiting for people do not count.

@@ -80,6 +80,21 @@ TEST_CASE("an instance without health checks counts after some seconds, or one a
   CHECK(world.deployment("web") == DeploymentState::succeeded);
 }
 
+TEST_CASE("an instance that replaces one of the first version counts after some seconds") {
+  ServiceWorld world(1, {});
+  world.deploy(world.job("web", "one", 1));
+  world.run(100);
+  const JobRecord* job = world.state.find(JobId(world.service("web").versions.front().job));
+
+  world.end(job->tasks.front().front().task, TaskState::killed);
+  while (world.ready("web") == 0) world.step();
+
+  world.run(30);
+  CHECK(world.core->counts("web").at(0).ready == 0);
+  world.run(30);
+  CHECK(world.core->counts("web").at(0).ready == 1);
+}
+
 TEST_CASE("a new leader counts at once only the instances that have run for long enough") {
   ServiceWorld world(1, {});
   world.deploy(world.job("old", "one", 1));

@@ -15,6 +15,17 @@ Duration age_of_status(const TaskStatus& status, WallTime now) {
   return std::max<Duration>(now - status.at - clock_offset_min, Duration::zero());
 }
 
+// Returns how long a task without checks must run to count as ready. Those of the first deployment
+// replace nothing, so only a program that fails at once is worth waiting for.
+Duration unchecked_time(const ServiceRecord& service, const TaskRecord& task,
+                        const ServiceTuning& tuning) {
+  const auto& deployment = service.deployment;
+  const bool is_first = deployment && deployment->to == 1 && deployment->from == 0 &&
+                        (is_deploying(service) || task.launched_at <= deployment->ended_at);
+  return is_first ? std::min<Duration>(tuning.healthy_for, std::chrono::seconds(1))
+                  : tuning.healthy_for;
+}
+
 }  // namespace
 
 void ServiceCore::on_connection(const AgentId& agent) {
@@ -84,10 +95,6 @@ Instances ServiceCore::count_version(Round& round, const ServiceVersion& version
     round.has_silent_agent = round.has_silent_agent || known.is_silent;
     round.wake(std::max(known.proven_at, now + tuning_.settle_interval));
   };
-  // The first version replaces nothing, so only a program that fails at once is worth waiting for.
-  const Duration unchecked_for =
-      version.number == 1 ? std::min<Duration>(tuning_.healthy_for, std::chrono::seconds(1))
-                          : tuning_.healthy_for;
   const auto judge = [&](const TaskRecord& task, Instance& one) {
     if (bookings_.that_ends(task.agent, role_of(stage)) != nullptr) one.must_leave = true;
     const std::optional<TaskStatus> status = round.status_of(task);
@@ -102,7 +109,8 @@ Instances ServiceCore::count_version(Round& round, const ServiceVersion& version
       // A new leader has not seen the instance become ready.
       known.since = since != time_never ? since : now - age_of_status(*status, round.at.wall);
       const Duration healthy_for = version.settings.deployment.healthy_for.value_or(
-          is_checked(*status, stage.settings) ? Duration::zero() : unchecked_for);
+          is_checked(*status, stage.settings) ? Duration::zero()
+                                              : unchecked_time(round.service, task, tuning_));
       const bool is_proven = now >= known.since + healthy_for;
       one.health = is_proven ? Instance::Health::ready : Instance::Health::doubtful;
       if (!is_proven) known.proven_at = known.since + healthy_for;
