@@ -7,6 +7,7 @@
 #include "base/bytes/sha256.hpp"
 #include "base/task/spec_rules.hpp"
 #include "client/backups/master_backup.hpp"
+#include "client/jobs/upload_chunks.hpp"
 #include "client/transfers/file_upload.hpp"
 #include "cluster/project_names.hpp"
 #include "node/gateway/web/calls/arguments.hpp"
@@ -91,11 +92,8 @@ Op<std::string> store_upload(calls::Call call, WebCall web) {
   });
   const auto packed = co_await packing;
   if (!packed) co_return packed.error();
-  for (const Bytes& chunk : chunks) {
-    request.data = chunk;
-    const auto stored = co_await call.ask<void>(request);
-    if (!stored) co_return stored.error();
-  }
+  const auto stored = co_await calls::store_upload_chunks(call, request, chunks);
+  if (!stored) co_return stored.error();
   co_return uploaded_table().json(sha256_hex(chunks.back().view()));
 }
 
