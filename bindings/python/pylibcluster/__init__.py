@@ -10,8 +10,8 @@ The package is built for asyncio: every object belongs to the event loop that wa
 `Runtime` was made. Programs without an event loop use `cluster.Blocking`. The package installs no
 signal handlers and prints nothing. Calls that wait release the GIL.
 """
-# These are imported on first use. Those of `Runtime`, `Log` and `Future` are not: a library that cannot be loaded is
-# reported at once, and hooks for the exit must be registered before the program's own, while its main thread runs.
+# These modules are imported on first use. `Runtime`, `Log` and `Future` are imported at once, so that a missing library
+# is reported early, and hooks for the exit are registered before the program's own, while its main thread runs.
 __lazy_modules__ = ["pylibcluster", *(f"pylibcluster.{name}" for name in """
     _allocator _blocking _caller _client _cluster _enrollment _events _executor _functions.calls
     _functions.copies _functions.executor _functions.nested _handlers _host_port _http.client

@@ -162,16 +162,14 @@ void NodeLoop::Queue::take_pending() {
   pending_.clear();
 }
 
-bool NodeLoop::Queue::drain() {
+void NodeLoop::Queue::drain() {
   take_pending();
   running_.swap(ready_);
-  bool was_empty = running_.empty();
   for (auto& callback : running_) {
     callback();
     callback = {};  // Destroys what the callback holds before the next one runs.
   }
   running_.clear();
-  return !was_empty;
 }
 
 void NodeLoop::Queue::close() {

@@ -81,7 +81,7 @@ class NodeLoop {
     void release();
 
     // The rest is for the node thread.
-    bool drain();  // Returns false if the queue was empty.
+    void drain();
     bool is_empty() const { return ready_.empty() && !has_pending_; }
     // While this is set, a post from another thread wakes the loop.
     void set_sleeping(bool is_sleeping) { is_sleeping_ = is_sleeping; }
