@@ -95,8 +95,8 @@ struct LogEnvelope {
     # Has proposals among its items.
     forwardProposals @32 :Forward;
     copy @37 :LogCopy;
-    # Since version 2. Its only value is a run.
-    acceptRun @41 :Accept;
+    # Since version 2.
+    acceptSplit @41 :AcceptSplit;
     # Since version 2. Has runs among its items.
     forwardRuns @42 :Forward;
   }
@@ -143,6 +143,16 @@ struct Accept {
   first @1 :UInt64;
   values @2 :List(LogValue);
   chosenEnd @3 :UInt64;
+}
+# An Accept of one value or one run, whose data follows the envelope.
+struct AcceptSplit {
+  ballot @0 :Ballot;
+  first @1 :UInt64;
+  chosenEnd @2 :UInt64;
+  kind @3 :UInt8;
+  term @4 :UInt64;
+  isRun @5 :Bool;
+  checksum @6 :UInt32;  # CRC-32C of the data.
 }
 struct Accepted {
   ballot @0 :Ballot;

@@ -299,6 +299,7 @@ void Driver::perform(Action action) {
 
 void Driver::on_wake() {
   const Time now = runner_.host().now();
+  runner_.outbox().on_time(now);
   appends_.expire(now);
   runner_.calls().expire(now);
   snapshots_.drop_damage();
@@ -312,8 +313,8 @@ void Driver::on_step_end() {
   if (has_failed()) return alarm_->set(time_never);
   proposals_.on_step_end();
   note_upgrade();
-  alarm_->set(std::min(
-      {core().deadline(), disk_.deadline(), appends_.deadline(), runner_.calls().deadline()}));
+  alarm_->set(std::min({core().deadline(), disk_.deadline(), appends_.deadline(),
+                        runner_.calls().deadline(), runner_.outbox().deadline()}));
   update_health();
 }
 

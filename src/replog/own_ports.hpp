@@ -24,7 +24,7 @@ class OwnPorts final : public Ports {
   void answer_on(runtime::SessionId session, NodeId peer) override {
     links_.answer_on(session, peer);
   }
-  std::uint64_t send(NodeId to, Bytes message) override {
+  std::uint64_t send(NodeId to, SplitBytes message) override {
     return links_.send(to, std::move(message));
   }
   std::uint64_t departed_bytes(NodeId to) const override { return links_.departed_bytes(to); }

@@ -55,7 +55,7 @@ class Ports {
   // Connections to the members: see `runtime::PeerLinks`.
   virtual void set_members(const std::vector<Peer>&) = 0;
   virtual void answer_on(runtime::SessionId, NodeId peer) = 0;
-  virtual std::uint64_t send(NodeId to, Bytes message) = 0;
+  virtual std::uint64_t send(NodeId to, SplitBytes message) = 0;
   virtual std::uint64_t departed_bytes(NodeId to) const = 0;
   virtual bool is_connected(NodeId) const = 0;
   virtual std::size_t queued_bytes(NodeId to) const = 0;

@@ -24,7 +24,7 @@ class SharedLogs::HostedLogPorts final : public Ports {
   void answer_on(runtime::SessionId session, NodeId peer) override {
     logs_.links_->answer_on(session, peer);
   }
-  std::uint64_t send(NodeId to, Bytes message) override {
+  std::uint64_t send(NodeId to, SplitBytes message) override {
     return logs_.links_->send(host_of(to), std::move(message));
   }
   std::uint64_t departed_bytes(NodeId to) const override {
@@ -354,11 +354,11 @@ void SharedLogs::relieve_store() {
 }
 
 void SharedLogs::send(NodeId to, LogId log, Message message) {
-  links_->send(to, encode(Envelope{.cluster = options_.identity.cluster,
-                                   .from = options_.identity.member,
-                                   .incarnation = options_.identity.incarnation,
-                                   .message = std::move(message),
-                                   .log = log}));
+  links_->send(to, encode_split(Envelope{.cluster = options_.identity.cluster,
+                                         .from = options_.identity.member,
+                                         .incarnation = options_.identity.incarnation,
+                                         .message = std::move(message),
+                                         .log = log}));
 }
 
 Duration SharedLogs::connect_delay() const {

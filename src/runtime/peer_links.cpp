@@ -150,7 +150,7 @@ void PeerLinks::answer_on(SessionId session, NodeId peer) {
 
 PeerLinks::~PeerLinks() { host_.transport().serve(listener_, lane_, nullptr); }
 
-std::uint64_t PeerLinks::send(NodeId to, Bytes message) {
+std::uint64_t PeerLinks::send(NodeId to, SplitBytes message) {
   const std::size_t size = message.size();
   bool is_sent = false;
   if (const SessionId session = certain_session(to)) {
@@ -202,10 +202,10 @@ SessionId PeerLinks::session_to(NodeId peer) const {
   return heard == answered_on_.end() ? SessionId{} : heard->second.session;
 }
 
-bool PeerLinks::send_on(SessionId session, Bytes message) {
+bool PeerLinks::send_on(SessionId session, SplitBytes message) {
   Transport& transport = host_.transport();
   return transport.queued_bytes(session) <= options_.queue_bytes_max &&
-         transport.send(session, std::move(message));
+         transport.send_split(session, std::move(message));
 }
 
 // Reports the members whose messages went over this session. `dialed` is none if it was accepted.

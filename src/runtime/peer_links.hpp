@@ -50,7 +50,7 @@ class PeerLinks {
   void answer_on(SessionId, NodeId peer);
 
   // Returns the bytes that were sent to the peer so far, with this message; 0 if it was dropped.
-  std::uint64_t send(NodeId to, Bytes message);
+  std::uint64_t send(NodeId to, SplitBytes message);
   // Returns how many of those bytes are no longer in transit: they have arrived, or are lost.
   std::uint64_t departed_bytes(NodeId to) const;
   bool is_connected(NodeId) const;
@@ -67,7 +67,7 @@ class PeerLinks {
 
   SessionId certain_session(NodeId) const;
   SessionId session_to(NodeId) const;
-  bool send_on(SessionId, Bytes message);
+  bool send_on(SessionId, SplitBytes message);
   void on_session_end(SessionId, NodeId dialed);
   void on_slow_message(SessionId);
 

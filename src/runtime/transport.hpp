@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "base/bytes/split_bytes.hpp"
 #include "cluster/client/certificate_expiry.hpp"
 #include "cluster/result.hpp"
 #include "cluster/tls.hpp"
@@ -127,6 +128,7 @@ class Transport {
   // Queues a message. Returns false if the session is closed. A session whose queue exceeds its
   // limit is closed with `overloaded`, because its peer does not read.
   virtual bool send(SessionId, Bytes message) = 0;
+  virtual bool send_split(SessionId to, SplitBytes message) { return send(to, message.joined()); }
   virtual std::size_t queued_bytes(SessionId) const = 0;
   // Also counts the bytes that the system has taken, and the peer's machine has not acknowledged.
   virtual std::size_t bytes_in_transit(SessionId session) const { return queued_bytes(session); }

@@ -35,10 +35,12 @@ std::vector<std::string> fuzz_corpus() {
   Ballot ballot{3, NodeId(2)};
   Configuration members = Configuration::of_voters({NodeId(1), NodeId(2)});
   LogEntry entry{Position(1), ballot, Value{Kind::data, Bytes(ByteView("x")), 9}};
-  const ValueGroup appends = ValueGroup::combine({ValueView(entry.value), ValueView(entry.value)});
+  ValueGroup appends = ValueGroup::combine({ValueView(entry.value), ValueView(entry.value)});
   ByteWriter run;
   write_session_entry({.verb = SessionVerb::run, .command = appends.run()->data.view()}, run);
   const Value commands{Kind::proposal, Bytes(run.take()), 9};
+  ValueGroup proposals = ValueGroup::of_run(commands).value();
+  for (ValueGroup* group : {&appends, &proposals}) group->set_checksum();
   return {said(PreVote{ballot}),
           said(PreVoteResponse{ballot, true, ballot}),
           said(Prepare{ballot, Position(1)}),
@@ -46,7 +48,7 @@ std::vector<std::string> fuzz_corpus() {
               ballot, true, ballot, Position(1), Position(1), Position(2), Position(2), {entry}}),
           said(Accept{ballot, Position(1), {entry.value}, Position(1)}),
           said(Accept{ballot, Position(1), appends, Position(1)}),
-          said(Accept{ballot, Position(1), ValueGroup::of_run(commands).value(), Position(1)}),
+          said(Accept{ballot, Position(1), proposals, Position(1)}),
           said(Forward{ballot, {{7, commands.data, Kind::proposal}}}),
           said(Accepted{ballot, true, ballot, Position(1), Position(2)}),
           said(Heartbeat{ballot, Position(1), Position(1), 4}),

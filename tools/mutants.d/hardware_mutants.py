@@ -1,14 +1,14 @@
 """Mutants of the rules for narrow links, hung disks and power cuts; mutants.py describes the fields."""
 
 NARROW = ("sim/narrow_link_test",)
-RUNNER = "src/replog/driver/core_runner.cpp"
+OUTBOX = "src/replog/driver/outbox.cpp"
 CORE = "src/replog/protocol/core/core_transit.cpp"
 RESULTS = "src/agentlib/process/task_result.cpp"
 LOG = ("harder",)
 TASKS = ("harder", "tasks")
 
 MUTANTS = [
-    ("what is in transit is sent again", RUNNER, "is_tracked && sent_bytes != 0", "false && is_tracked", (), NARROW),
+    ("what is in transit is sent again", OUTBOX, "is_tracked && sent_bytes != 0", "false && is_tracked", (), NARROW),
     ("entries are taught while their Accept is in transit", "src/replog/driver/transit.cpp",
      "load->key.content == Content::learned &&", "false &&", (), NARROW),
     ("bytes in transit do not delay an election", CORE, "member == options_.self) return;", "member) return;", (), NARROW),
@@ -17,7 +17,7 @@ MUTANTS = [
     ("a large append is forwarded again at once", "src/replog/protocol/local_appends.cpp",
      "forward_delays_max = 20", "forward_delays_max = 1", (), NARROW),
     ("hardware: the log knows nothing of bytes in transit",
-     [(RUNNER, "is_tracked && sent_bytes != 0", "false && is_tracked"),
+     [(OUTBOX, "is_tracked && sent_bytes != 0", "false && is_tracked"),
       (CORE, "member == options_.self) return;", "member) return;")], (), LOG),
     ("hardware: outputs are not synced", RESULTS,
      "facts.has_outputs ? AfterSuccess::seal : AfterSuccess::report", "AfterSuccess::report", (), TASKS),

@@ -44,7 +44,7 @@ from task_mutants import MUTANTS as TASK_MUTANTS
 from team_mutants import MUTANTS as TEAM_MUTANTS
 from trouble_mutants import MUTANTS as TROUBLE_MUTANTS
 
-JOURNAL = ("journal_crash_test", "journal_store_test", "store_test")
+JOURNAL = ("journal_crash_test", "journal_store_test", "journal_stamps_test", "store_test")
 KEYS = ("keys",)
 
 MUTANTS = [

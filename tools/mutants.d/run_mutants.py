@@ -2,8 +2,9 @@
 
 SIMULATED = ("proposals",)
 RUN_TEST = ("run_test",)
-JOURNAL = ("journal_crash_test", "journal_store_test")
+JOURNAL = ("journal_crash_test", "journal_store_test", "journal_stamps_test")
 GROUP = "src/replog/protocol/value_group.cpp"
+OUTBOX = "src/replog/driver/outbox.cpp"
 PIPELINE = "src/replog/protocol/pipeline.cpp"
 STAMPS = "src/replog/journal/journal_stamps.cpp"
 STORE = "src/replog/journal/journal_store.cpp"
@@ -14,6 +15,12 @@ MUTANTS = [
     ("the rest of a run is numbered from its start", GROUP,
      "if (head) head->sequence +=", "if (false) head->sequence +=", (), RUN_TEST),
     ("a part of a run is sent as the whole", GROUP, "  part.is_run_ = false;\n", "", (), RUN_TEST),
+    ("a part of a run keeps the checksum of the whole", GROUP, "  part.checksum_.reset();\n", "", (), RUN_TEST),
+    ("an old member gets a large value after the envelope", GROUP, "  same.checksum_.reset();\n", "", (), RUN_TEST),
+    ("the entries of a run get the checksum of the whole", "src/replog/journal/journal_format.cpp",
+     "group.values.run() == nullptr ? group", "group.values.size() != 0 ? group", (), JOURNAL),
+    ("a message overtakes the Accepts that wait for a spare member", OUTBOX,
+     "if (std::ranges::contains(held_, to, &Outgoing::to))", "if (false)", (), ("outbox_test",)),
     ("a run of appends mixes terms", GROUP, " && view.term == views.front().term;", ";", (), RUN_TEST),
     ("the commands of a run are applied under one number", "src/replog/state/state_calls.cpp",
      "    head->sequence += 1;\n", "", (), SIMULATED),

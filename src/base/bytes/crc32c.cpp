@@ -1,6 +1,7 @@
 #include "base/bytes/crc32c.hpp"
 
 #include <array>
+#include <bit>
 #include <cstring>
 
 #if defined(__x86_64__)
@@ -32,6 +33,27 @@ std::uint32_t by_table(ByteView bytes, std::uint32_t crc) {
   return crc;
 }
 
+// Multiplies two polynomials modulo that of the checksum. The highest bit stands for 1.
+constexpr std::uint32_t product(std::uint32_t a, std::uint32_t b) {
+  std::uint32_t sum = 0;
+  for (; a != 0; a <<= 1, b = (b >> 1) ^ ((b & 1) * 0x82f63b78u)) sum ^= (a >> 31) * b;
+  return sum;
+}
+
+// Appending 2^i zero bytes multiplies a checksum by element i.
+constexpr auto zero_factors = [] {
+  std::array<std::uint32_t, 64> factors{1u << 23};
+  for (std::size_t i = 1; i < factors.size(); ++i)
+    factors[i] = product(factors[i - 1], factors[i - 1]);
+  return factors;
+}();
+
+constexpr std::uint32_t after_zeros(std::uint32_t crc, std::size_t size) {
+  for (; size != 0; size &= size - 1)
+    crc = product(zero_factors[static_cast<std::size_t>(std::countr_zero(size))], crc);
+  return crc;
+}
+
 #if defined(__x86_64__)
 bool has_crc_instruction() { return __builtin_cpu_supports("sse4.2"); }
 CLUSTER_CRC_TARGET inline std::uint64_t crc_of_word(std::uint64_t crc, std::uint64_t word) {
@@ -54,31 +76,14 @@ CLUSTER_CRC_TARGET inline std::uint32_t crc_of_byte(std::uint32_t crc, std::uint
 // The instruction has a latency of three cycles and can start in each, so three parts of a block
 // are summed in parallel and then combined: the checksum of `ab` is that of `a` followed by zeros,
 // xor that of `b`. After Mark Adler's crc32c.c.
-using Matrix = std::array<std::uint32_t, 32>;
-
-constexpr std::uint32_t times(const Matrix& matrix, std::uint32_t vector) {
-  std::uint32_t sum = 0;
-  for (std::size_t i = 0; vector != 0; vector >>= 1, ++i) {
-    if ((vector & 1) != 0) sum ^= matrix[i];
-  }
-  return sum;
-}
-
-// Tables for the effect of `size` zero bytes (a power of two) on a checksum, one for each of its
-// four bytes.
+//
+// These tables have the effect of `size` zero bytes on a checksum, one for each of its four bytes.
 using Zeros = std::array<std::array<std::uint32_t, 256>, 4>;
 
 constexpr Zeros make_zeros(std::size_t size) {
-  Matrix matrix{0x82f63b78u};
-  for (std::size_t i = 1; i < 32; ++i) matrix[i] = 1u << (i - 1);  // The effect of one zero bit.
-  for (std::size_t bits = 1; bits < 8 * size; bits *= 2) {
-    Matrix square{};
-    for (std::size_t i = 0; i < 32; ++i) square[i] = times(matrix, matrix[i]);
-    matrix = square;
-  }
   Zeros zeros{};
   for (std::uint32_t byte = 0; byte < 256; ++byte) {
-    for (std::size_t i = 0; i < 4; ++i) zeros[i][byte] = times(matrix, byte << (8 * i));
+    for (std::size_t i = 0; i < 4; ++i) zeros[i][byte] = after_zeros(byte << (8 * i), size);
   }
   return zeros;
 }
@@ -135,6 +140,10 @@ std::uint32_t crc32c(ByteView bytes, std::uint32_t seed) {
   if (has_instruction) return ~by_instruction(bytes, ~seed);
 #endif
   return detail::crc32c_by_table(bytes, seed);
+}
+
+std::uint32_t crc32c_joined(std::uint32_t first, std::uint32_t second, std::size_t second_size) {
+  return after_zeros(first, second_size) ^ second;
 }
 
 std::uint32_t detail::crc32c_by_table(ByteView bytes, std::uint32_t seed) {

@@ -3,12 +3,6 @@
 #include <utility>
 
 namespace cluster::replog {
-namespace {
-
-// Repetitions of smaller messages take little more of a link than heartbeats do.
-constexpr std::size_t tracked_message_min = 4096;
-
-}  // namespace
 
 CoreRunner::CoreRunner(runtime::Host& host, const LogOptions& options, const Identity& identity,
                        LogId log, CoreOptions core, Recovered recovered, ActionHandler& handler,
@@ -52,19 +46,17 @@ void CoreRunner::deliver_to_self() {
 void CoreRunner::send(NodeId to, Message&& message) {
   if (to == identity_.member) return messages_to_self_.push_back(std::move(message));
   const Time now = host_.now();
-  if (!transit_->admit(now, to, message)) {
+  if (!outbox_->admit(now, to, message)) {
     if (std::holds_alternative<Promised>(message)) core_.on_slow_promise(now);
     return;
   }
   const auto load = Transit::load_of(message);
-  Bytes bytes = encoded(to, std::move(message));
-  const bool is_tracked = load && bytes.size() >= tracked_message_min;
-  const std::uint64_t sent_bytes = ports_->send(to, std::move(bytes));
-  if (is_tracked && sent_bytes != 0) transit_->on_sent(now, to, *load, sent_bytes);
+  const bool may_wait = std::holds_alternative<Accept>(message) && core_.is_spare(to);
+  outbox_->send(now, to, encoded(to, std::move(message)), load, may_wait);
 }
 
 // The same Accept goes to one peer after another, so it is encoded only once.
-Bytes CoreRunner::encoded(NodeId to, Message&& message) {
+SplitBytes CoreRunner::encoded(NodeId to, Message&& message) {
   auto encode_it = [&] {
     Envelope envelope{.cluster = identity_.cluster,
                       .from = identity_.member,
@@ -82,21 +74,19 @@ Bytes CoreRunner::encoded(NodeId to, Message&& message) {
     if (options_.entry_times) {
       envelope.wall_ms = static_cast<std::uint64_t>(host_.wall_now().time_since_epoch().count());
     }
-    return encode(envelope);
+    return encode_split(envelope);
   };
   auto* accept = std::get_if<Accept>(&message);
   if (accept == nullptr) return encode_it();
-  if (!core_.knows_runs(to)) accept->values = accept->values.plain();
-  EncodedAccept wanted{.ballot = accept->ballot,
-                       .first = accept->first,
-                       .count = accept->values.size(),
-                       .chosen_end = accept->chosen_end,
-                       .is_run = accept->values.run() != nullptr};
-  for (const ValueView& value : accept->values.views()) {
-    wanted.bytes += value.size();
-    wanted.withheld += value.is_payload_omitted ? 1 : 0;
-  }
+  const EncodedAccept wanted{.ballot = accept->ballot,
+                             .first = accept->first,
+                             .count = accept->values.size(),
+                             .cost = accept->values.cost(),
+                             .chosen_end = accept->chosen_end,
+                             .is_for_witness = core_.configuration().is_witness(to),
+                             .is_split = accept->values.checksum() && core_.knows_runs(to)};
   if (last_accept_ != wanted) {
+    if (!wanted.is_split) accept->values = accept->values.plain();
     last_accept_ = wanted;
     last_accept_bytes_ = encode_it();
   }

@@ -14,7 +14,7 @@
 
 #include "cluster/log.hpp"
 #include "replog/copy/transfer_budget.hpp"
-#include "replog/driver/transit.hpp"
+#include "replog/driver/outbox.hpp"
 #include "replog/ports.hpp"
 #include "replog/protocol/core/core.hpp"
 #include "runtime/host.hpp"
@@ -55,7 +55,7 @@ class CoreRunner {
   // Must be called before the first input.
   void connect(Ports& ports) {
     ports_ = &ports;
-    transit_.emplace(ports, options_.heartbeat_interval * 2);
+    outbox_.emplace(ports, options_.heartbeat_interval * 2);
   }
 
   // Calls `input(Core&, Effects&)` and carries out the effects. Does nothing if the replica has
@@ -87,6 +87,7 @@ class CoreRunner {
   LogId log_id() const { return log_id_; }
   const Logger& log() const { return log_; }
   Ports& ports() const { return *ports_; }
+  Outbox& outbox() { return *outbox_; }
   Core& core() { return core_; }  // Inputs that have effects go through `step`.
   const Core& core() const { return core_; }
   runtime::OpenCalls& calls() { return calls_; }
@@ -118,15 +119,15 @@ class CoreRunner {
     Ballot ballot;
     Position first;
     std::size_t count = 0;
-    std::size_t bytes = 0;     // Bytes of the values: a witness is not sent them whole.
-    std::size_t withheld = 0;  // Number of values whose payload is omitted for a witness.
+    std::size_t cost = 0;
     Position chosen_end;
-    bool is_run = false;
+    bool is_for_witness = false;
+    bool is_split = false;
     friend bool operator==(const EncodedAccept&, const EncodedAccept&) = default;
   };
 
   void perform(Effects&&);
-  Bytes encoded(NodeId to, Message&&);
+  SplitBytes encoded(NodeId to, Message&&);
 
   runtime::Host& host_;
   const LogOptions& options_;
@@ -138,13 +139,13 @@ class CoreRunner {
   Core core_;
   LogStatus status_;
   Ports* ports_ = nullptr;
-  std::optional<Transit> transit_;
+  std::optional<Outbox> outbox_;
   std::shared_ptr<TransferBudgets> budgets_ = std::make_shared<TransferBudgets>(host_);
   std::string copy_note_;
   std::deque<Message> messages_to_self_;
   bool is_delivering_ = false;
   EncodedAccept last_accept_;
-  Bytes last_accept_bytes_;
+  SplitBytes last_accept_bytes_;
   runtime::OpenCalls calls_;
   runtime::Lifeline lifeline_;
 };

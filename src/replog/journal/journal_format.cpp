@@ -103,28 +103,31 @@ void GroupWriter::begin(std::uint32_t version) {
   expanded_.clear();
   rows_.clear();
   payloads_.clear();
+  known_checksums_.clear();
   zeros_.clear();
 }
 
 void GroupWriter::add(const LogEntry& entry) {
-  add_entry(entry.position, entry.ballot, ValueView(entry.value));
+  add_entry(entry.position, entry.ballot, ValueView(entry.value), std::nullopt);
 }
 
 void GroupWriter::add(const EntryGroup& group) {
   if (const Value* run = group.values.run(); run != nullptr && has_stamps_) {
-    Row& row = add_entry(group.first, group.ballot, ValueView(*run));
+    Row& row = add_entry(group.first, group.ballot, ValueView(*run), group.values.checksum());
     row.record = static_cast<std::uint8_t>(RecordKind::run);
     row.round |= std::uint64_t{group.values.size() - 1} << run_size_shift;
     return;
   }
+  const auto checksum = group.values.run() == nullptr ? group.values.checksum() : std::nullopt;
   Position at = group.first;
   for (const ValueView& value : expanded_.emplace_back(group.values.plain()).views()) {
-    add_entry(at, group.ballot, value);
+    add_entry(at, group.ballot, value, checksum);
     at = at.next();
   }
 }
 
-inline Row& GroupWriter::add_entry(Position at, const Ballot& ballot, const ValueView& value) {
+inline Row& GroupWriter::add_entry(Position at, const Ballot& ballot, const ValueView& value,
+                                   std::optional<std::uint32_t> checksum) {
   // Both are built in place, because copying fields that were just stored stalls the processor.
   Row& row = rows_.emplace_back();
   row.position = at.value();
@@ -135,12 +138,14 @@ inline Row& GroupWriter::add_entry(Position at, const Ballot& ballot, const Valu
   row.kind = static_cast<std::uint8_t>(static_cast<std::uint8_t>(value.kind) |
                                        (value.is_payload_omitted ? bare_bit : 0));
   payloads_.emplace_back(value.data.data(), value.data.size());
+  known_checksums_.push_back(checksum);
   return row;
 }
 
 void GroupWriter::add(RecordKind kind, std::uint64_t number, ByteView payload) {
   rows_.push_back(Row{.position = number, .record = static_cast<std::uint8_t>(kind)});
   payloads_.push_back(payload);
+  known_checksums_.emplace_back();
 }
 
 std::uint32_t GroupWriter::lay_out() {
@@ -151,7 +156,9 @@ std::uint32_t GroupWriter::lay_out() {
     at = aligned(at + payloads_[i].size(), payload_alignment);
   }
   for (std::size_t i = 0; i < rows_.size(); ++i) {
-    rows_[i].checksum = checksum_of(rows_[i], payloads_[i]);
+    const auto known = known_checksums_[i];
+    rows_[i].checksum = known ? crc32c_joined(checksum_of(rows_[i], {}), *known, rows_[i].bytes)
+                              : checksum_of(rows_[i], payloads_[i]);
   }
   CLUSTER_CHECK(at < std::numeric_limits<std::uint32_t>::max() / 2, "a group has a sane size", at);
   payload_end_ = static_cast<std::uint32_t>(at);

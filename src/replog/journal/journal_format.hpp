@@ -166,7 +166,7 @@ class GroupWriter {
   const BlockBuffer& buffer() const { return buffer_; }
 
  private:
-  Row& add_entry(Position, const Ballot&, const ValueView&);
+  Row& add_entry(Position, const Ballot&, const ValueView&, std::optional<std::uint32_t> checksum);
   void fill(std::size_t blocks);
   void list_zero_sectors();
 
@@ -174,6 +174,7 @@ class GroupWriter {
   std::vector<ValueGroup> expanded_;  // Holds the entries of runs that are written one by one.
   std::vector<Row> rows_;
   std::vector<ByteView> payloads_;
+  std::vector<std::optional<std::uint32_t>> known_checksums_;  // One for each payload.
   std::vector<std::uint32_t> zeros_;
   std::uint32_t payload_end_ = 0;
   BlockBuffer buffer_;

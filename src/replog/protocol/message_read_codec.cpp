@@ -14,11 +14,11 @@ namespace {
 
 using EnvelopeWire = schema::LogEnvelope;
 
-// Reads one envelope from `source`. Large values share its bytes.
+// Reads one envelope from `source`, which `body` follows. Large values share their bytes.
 class EnvelopeReader {
  public:
-  EnvelopeReader(const Bytes& source, wire::Decoding& decoding)
-      : source_(source), decoding_(decoding) {}
+  EnvelopeReader(const Bytes& source, const Bytes& body, wire::Decoding& decoding)
+      : source_(source), body_(body), decoding_(decoding) {}
 
   Envelope read(EnvelopeWire::Reader from) {
     Envelope envelope{.cluster = ClusterUid(from.getCluster()),
@@ -29,6 +29,7 @@ class EnvelopeReader {
     if (!envelope.from || envelope.from.value() > member_id_max) {
       fail("a member's id is out of range");
     }
+    if (body_.empty() == from.isAcceptSplit()) fail("it is too long or too short");
     envelope.version = from.getVersion();
     envelope.members_since = Position(from.getMembersSince());
     envelope.lineage = {{from.getFounding()}, from.getAddressee(), from.getIsSecondLog()};
@@ -148,7 +149,7 @@ class EnvelopeReader {
       }
       case EnvelopeWire::PROMISED: return promised(from.getPromised());
       case EnvelopeWire::ACCEPT: return accept(from.getAccept());
-      case EnvelopeWire::ACCEPT_RUN: return accept_run(from.getAcceptRun());
+      case EnvelopeWire::ACCEPT_SPLIT: return accept_split(from.getAcceptSplit());
       case EnvelopeWire::ACCEPTED: {
         auto m = from.getAccepted();
         return Accepted{ballot(m.getBallot()), m.getGranted(), ballot(m.getPromised()),
@@ -326,26 +327,26 @@ class EnvelopeReader {
     return beat;
   }
 
+  template <class From>
+  Accept accept_of(const From& m, ValueGroup values) {
+    return {ballot(m.getBallot()), position(m.getFirst()), std::move(values),
+            position(m.getChosenEnd())};
+  }
+
   Accept accept(schema::Accept::Reader m) {
-    Accept accept{.ballot = ballot(m.getBallot()),
-                  .first = position(m.getFirst()),
-                  .values = {},
-                  .chosen_end = position(m.getChosenEnd())};
     std::vector<ValueView> views;
     views.reserve(m.getValues().size());
     for (auto from : m.getValues()) read_value(from, views.emplace_back());
-    accept.values = ValueGroup(std::move(views), source_);
-    return accept;
+    return accept_of(m, ValueGroup(std::move(views), source_));
   }
 
-  Accept accept_run(schema::Accept::Reader m) {
-    Accept one = accept(m);
-    if (one.values.size() == 1) {
-      one.values = run(one.values[0]);
-    } else {
-      fail("an Accept has one run");
-    }
-    return one;
+  // The frame's checksum has covered both the data and the checksum that the leader computed.
+  Accept accept_split(schema::AcceptSplit::Reader m) {
+    const Value value{static_cast<Kind>(m.getKind()), body_, m.getTerm()};
+    if (!is_data(value.kind)) fail("only an application's data follows an envelope");
+    ValueGroup values = m.getIsRun() ? run(value) : ValueGroup{value};
+    values.set_checksum(m.getChecksum());
+    return accept_of(m, std::move(values));
   }
 
   Forward forward(schema::Forward::Reader m) {
@@ -366,6 +367,7 @@ class EnvelopeReader {
   }
 
   const Bytes& source_;
+  const Bytes& body_;
   wire::Decoding& decoding_;
 };
 
@@ -384,9 +386,11 @@ Sender sender_of(const Envelope& envelope, std::uint64_t receiver_incarnation) {
 }
 
 Result<Envelope> decode_envelope(const Bytes& bytes) {
-  return wire::decode_as<EnvelopeWire>(bytes.view(), Errc::protocol, "log message",
+  const std::size_t size = wire::size_of_flat_message(bytes.view());
+  const Bytes body = bytes.slice(size, bytes.size() - size);
+  return wire::decode_as<EnvelopeWire>(bytes.view().substr(0, size), Errc::protocol, "log message",
                                        [&](EnvelopeWire::Reader from, wire::Decoding& decoding) {
-                                         return EnvelopeReader(bytes, decoding).read(from);
+                                         return EnvelopeReader(bytes, body, decoding).read(from);
                                        });
 }
 

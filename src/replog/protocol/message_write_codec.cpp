@@ -81,13 +81,22 @@ void put(EnvelopeWire::Builder to, const Promised& m) {
   b.setEnd(m.end.value());
   put_entries(b.initEntries(wire::list_size(m.entries)), m.entries);
 }
+template <class Builder>
+Builder put_accept(Builder to, const Accept& m) {
+  put(to.initBallot(), m.ballot);
+  to.setFirst(m.first.value());
+  to.setChosenEnd(m.chosen_end.value());
+  return to;
+}
 void put(EnvelopeWire::Builder to, const Accept& m) {
-  const Value* run = m.values.run();
-  auto b = run != nullptr ? to.initAcceptRun() : to.initAccept();
-  put(b.initBallot(), m.ballot);
-  b.setFirst(m.first.value());
-  b.setChosenEnd(m.chosen_end.value());
-  if (run != nullptr) return put_value(b.initValues(1)[0], ValueView(*run));
+  if (const auto checksum = m.values.checksum()) {
+    auto b = put_accept(to.initAcceptSplit(), m);
+    b.setKind(static_cast<std::uint8_t>(m.values.sole().kind));
+    b.setTerm(m.values.sole().term);
+    b.setIsRun(m.values.run() != nullptr);
+    return b.setChecksum(*checksum);
+  }
+  auto b = put_accept(to.initAccept(), m);
   const ValueGroup plain = m.values.plain();
   auto values = b.initValues(wire::list_size(plain));
   for (unsigned i = 0; i < plain.size(); ++i) put_value(values[i], plain.views()[i]);
@@ -337,7 +346,7 @@ std::size_t words_of(const Message& message) {
     for (const LogEntry& entry : entries) words += 9 + of_data(entry.value.data);
   };
   if (const auto* accept = std::get_if<Accept>(&message)) {
-    if (const Value* run = accept->values.run()) return words + of_data(run->data);
+    if (accept->values.checksum()) return words;
     for (const ValueView& value : accept->values.views()) words += 4 + of_data(value);
   } else if (const auto* forward = std::get_if<Forward>(&message)) {
     for (const Forward::Item& item : forward->items) words += 4 + of_data(item.data);
@@ -357,8 +366,8 @@ std::size_t words_of(const Message& message) {
 
 }  // namespace
 
-Bytes encode(const Envelope& envelope) {
-  FlatBuilder builder(words_of(envelope.message));
+SplitBytes encode_split(const Envelope& envelope) {
+  FlatBuilder builder(words_of(envelope.message) + envelope.incarnations.size());
   auto root = builder.initRoot<EnvelopeWire>();
   root.setCluster(envelope.cluster.value());
   root.setFrom(envelope.from.value());
@@ -374,7 +383,10 @@ Bytes encode(const Envelope& envelope) {
     root.setIncarnations(kj::arrayPtr(all.data(), all.size()));
   }
   std::visit([&](const auto& m) { put(root, m); }, envelope.message);
-  return builder.take();
+  const auto* accept = std::get_if<Accept>(&envelope.message);
+  if (accept == nullptr || !accept->values.checksum()) return {builder.take()};
+  const ValueGroup& values = accept->values;
+  return {builder.take(), values.share(values.sole().data), values.checksum().value_or(0)};
 }
 
 }  // namespace cluster::replog

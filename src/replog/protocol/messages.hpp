@@ -25,6 +25,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/bytes/split_bytes.hpp"
 #include "cluster/log_host.hpp"
 #include "cluster/result.hpp"
 #include "replog/protocol/configuration.hpp"
@@ -351,7 +352,8 @@ struct Envelope {
 
 Sender sender_of(const Envelope&, std::uint64_t receiver_incarnation);
 
-Bytes encode(const Envelope&);
+SplitBytes encode_split(const Envelope&);  // Only an Accept may have a body.
+inline Bytes encode(const Envelope& envelope) { return encode_split(envelope).joined(); }
 // Checks everything that needs no state: kinds, ids, order and range of positions.
 Result<Envelope> decode_envelope(const Bytes&);
 

@@ -137,6 +137,7 @@ ValueGroup Pipeline::take_group(Queue& queue, std::size_t& count) const {
   }
   for (std::size_t i = 0; i < size; ++i) queue.pop_front();
   count -= size;
+  values.set_checksum();
   return values;
 }
 
@@ -219,6 +220,11 @@ bool Pipeline::has_all(NodeId member) const {
   return at != progress_.end() && at->second.held.contiguous_end(settled_) >= next_;
 }
 
+bool Pipeline::is_spare(NodeId member) const {
+  auto at = progress_.find(member);
+  return at != progress_.end() && at->second.is_spare;
+}
+
 Position Pipeline::agreed_end(Position chosen_end) const {
   // Each position may have another quorum: a member's gap ends where others have filled it.
   for (Position from = chosen_end;;) {
@@ -240,8 +246,11 @@ std::vector<Pipeline::Flight> Pipeline::settle(Position end) {
     chosen.push_back(flights_.front());
     flight_bytes_ -= flights_.front().cost;
   }
+  for (auto& [member, progress] : progress_) {
+    progress.is_spare = progress.held.contiguous_end(settled_) < end;
+    progress.held.remove_before(end);
+  }
   settled_ = end;
-  for (auto& [member, progress] : progress_) progress.held.remove_before(end);
   CLUSTER_CHECK(!flights_.empty() || flight_bytes_ == 0, "settled values leave no bytes in flight",
                 flight_bytes_);
   return chosen;

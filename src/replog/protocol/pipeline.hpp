@@ -81,6 +81,8 @@ class Pipeline {
   std::uint64_t sequence_of(NodeId member) const;
   // Returns whether the member holds everything that was proposed and is not settled.
   bool has_all(NodeId member) const;
+  // Returns whether a quorum without the member has chosen the latest values.
+  bool is_spare(NodeId member) const;
 
   // Returns the end of the positions that witnesses may be asked for: those that every voter that
   // keeps up holds. So only voters that fell silent can lack the payload of an entry that a witness
@@ -140,6 +142,7 @@ class Pipeline {
     Position previous_end;
     Time kept_up_at{};  // When it last held everything, or made progress.
     bool has_answered = false;
+    bool is_spare = false;
     Position asked_end;       // Only for a witness: the end of what it was asked for.
     Position sent_again_end;  // None: nothing was sent again, or the member has it.
   };

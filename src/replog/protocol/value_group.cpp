@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "base/bytes/crc32c.hpp"
 #include "base/check.hpp"
 #include "replog/protocol/run.hpp"
 
@@ -132,9 +133,17 @@ std::optional<SessionEntry> ValueGroup::session_head() const {
   return head;
 }
 
+void ValueGroup::set_checksum() {
+  constexpr std::size_t single_size_min = 4096;
+  const ValueView value = sole();
+  const bool is_large = size_ == 1 && value.head_size == 0 && value.size() >= single_size_min;
+  if (is_run_ || (is_large && is_data(value.kind))) checksum_ = crc32c(value.data);
+}
+
 ValueGroup ValueGroup::plain() const {
   ValueGroup same = *this;
   same.is_run_ = false;
+  same.checksum_.reset();
   if (!session_head()) return same;
   std::vector<Value> values;
   values.reserve(size_);
@@ -155,6 +164,7 @@ ValueGroup ValueGroup::slice(std::size_t offset, std::size_t size) const {
   part.first_ += offset;
   part.size_ = size;
   part.is_run_ = false;
+  part.checksum_.reset();
   // Sums the smaller side, so that taking a group apart value by value takes linear time.
   part.cost_ = size * 2 < size_ ? cost_of(part.views())
                                 : cost_ - cost_of(views().first(offset)) -

@@ -64,7 +64,14 @@ class ValueGroup {
   // In a run of proposals, returns the first value without its command. The next ones differ only
   // by their sequence numbers.
   std::optional<SessionEntry> session_head() const;
-  ValueGroup plain() const;  // Returns the same values as no run, with complete views.
+  // A whole run or a single value may carry the CRC-32C of its data, which messages and the journal
+  // then use instead of reading the data again. `set_checksum` computes it where that pays.
+  std::optional<std::uint32_t> checksum() const { return checksum_; }
+  void set_checksum();
+  void set_checksum(std::uint32_t known) { checksum_ = known; }
+  // Returns the whole run, or else the first value.
+  ValueView sole() const { return is_run_ ? ValueView(storage_->whole) : *first_; }
+  ValueGroup plain() const;  // Returns the same values without run or checksum, as complete views.
   ValueGroup slice(std::size_t offset, std::size_t size) const;
   ValueGroup bare() const;  // See `Value::bare`.
 
@@ -81,6 +88,7 @@ class ValueGroup {
   const ValueView* first_ = nullptr;
   std::size_t size_ = 0;
   std::size_t cost_ = 0;
+  std::optional<std::uint32_t> checksum_;
   bool is_run_ = false;
 };
 

@@ -1,5 +1,6 @@
 #include "runtime/framing/capnp_io.hpp"
 
+#include <algorithm>
 #include <array>
 #include <string>
 
@@ -62,6 +63,14 @@ Bytes encode_message(void (*fill)(void* context, capnp::MessageBuilder&), void* 
     CLUSTER_CHECK(false, "a message of ours can be encoded", e.getDescription().cStr());
     return {};
   }
+}
+
+std::size_t size_of_flat_message(ByteView bytes) {
+  std::array<std::uint32_t, 2>
+      table{};  // The number of further segments, and the first one's size.
+  bytes.copy(reinterpret_cast<char*>(table.data()), sizeof table);
+  if (table[0] != 0) return bytes.size();
+  return std::min(bytes.size(), sizeof table + table[1] * sizeof(capnp::word));
 }
 
 }  // namespace cluster::wire

@@ -59,6 +59,9 @@ Bytes encode_as(Fill fill, unsigned words_expected = usual_words_max,
   return encode_message(call, &fill, words_expected, room);
 }
 
+// If `bytes` begin with a whole message of one segment, returns its size. Otherwise returns theirs.
+std::size_t size_of_flat_message(ByteView bytes);
+
 // Calls `read(Root::Reader, Decoding&)`. Fails with `code` if the bytes are not whole words, end
 // early, have bytes after their end, contain a bad pointer, refer to the same bytes again and
 // again, or if `read` fails. `what` begins the error's context: "registry command".

@@ -28,8 +28,12 @@ std::uint32_t load_u32(ByteView bytes, std::size_t at) {
   return value;
 }
 
-std::uint32_t frame_checksum(ByteView size_bytes, ByteView payload) {
-  return crc32c(payload, crc32c(size_bytes));
+std::uint32_t frame_checksum(std::uint32_t size, ByteView payload) {
+  return crc32c(payload, crc32c(ByteView(reinterpret_cast<const char*>(&size), sizeof size)));
+}
+
+std::array<char, frame_header_size> header_of(std::uint32_t size, std::uint32_t checksum) {
+  return std::bit_cast<std::array<char, frame_header_size>>(std::array{size, checksum});
 }
 
 // Grows in proportion to the data that has arrived, so that a header can't make us allocate memory
@@ -44,7 +48,7 @@ void append_growing(std::string& to, ByteView bytes, std::size_t size_max) {
 
 // Checks the checksum of a whole frame.
 Result<void> verify_frame(ByteView frame) {
-  std::uint32_t expected = frame_checksum(frame.substr(0, 4), frame.substr(frame_header_size));
+  std::uint32_t expected = frame_checksum(load_u32(frame, 0), frame.substr(frame_header_size));
   if (load_u32(frame, 4) == expected) return {};
   return Error{Errc::protocol, "a frame of " + std::to_string(frame.size() - frame_header_size) +
                                    " bytes has a wrong checksum"};
@@ -88,11 +92,14 @@ std::array<char, frame_header_size> encode_frame_header(ByteView payload, FrameK
                   "a part is neither empty nor large", payload.size());
     size |= kind == FrameKind::part ? part_bit : part_bit | last_bit;
   }
-  std::array<char, frame_header_size> header;
-  std::memcpy(header.data(), &size, sizeof size);
-  std::uint32_t checksum = frame_checksum(ByteView(header.data(), 4), payload);
-  std::memcpy(header.data() + 4, &checksum, sizeof checksum);
-  return header;
+  return header_of(size, frame_checksum(size, payload));
+}
+
+std::array<char, frame_header_size> encode_frame_header(const SplitBytes& payload) {
+  CLUSTER_CHECK(payload.size() <= size_mask, "a payload's size fits its field", payload.size());
+  const auto size = static_cast<std::uint32_t>(payload.size());
+  return header_of(size, crc32c_joined(frame_checksum(size, payload.head.view()),
+                                       payload.body_checksum, payload.body.size()));
 }
 
 Result<void> FrameReader::feed(ByteView bytes, std::vector<Bytes>& payloads) {

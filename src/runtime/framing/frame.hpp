@@ -22,6 +22,7 @@
 #include <string>
 #include <vector>
 
+#include "base/bytes/split_bytes.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
 
@@ -60,6 +61,7 @@ enum class FrameKind : std::uint8_t { whole, part, last_part };
 // most `part_size_max` bytes.
 std::array<char, frame_header_size> encode_frame_header(ByteView payload,
                                                         FrameKind kind = FrameKind::whole);
+std::array<char, frame_header_size> encode_frame_header(const SplitBytes& payload);
 
 // Splits a stream into payloads, whatever pieces it arrives in. Holds at most one incomplete frame
 // and the parts of one message. It allocates memory in proportion to the data that has arrived,

@@ -72,6 +72,16 @@ TEST_CASE("crc32c of a whole is that of its parts in turn", "[base][crc32c]") {
   CHECK(crc32c(text, 0) == crc32c(text));
 }
 
+TEST_CASE("crc32c of a whole follows from those of its parts", "[base][crc32c]") {
+  Random random(11);
+  const std::string text = random_text(random, 300'000);
+  for (std::size_t size = 0; size <= text.size(); size += 1 + random.below(size + 1)) {
+    const ByteView first = ByteView(text).substr(0, text.size() - size);
+    const ByteView second = ByteView(text).substr(first.size());
+    REQUIRE(crc32c_joined(crc32c(first), crc32c(second), size) == crc32c(text));
+  }
+}
+
 TEST_CASE("a bit that flips is noticed", "[base][crc32c]") {
   std::string text = "an entry of the log";
   std::uint32_t before = crc32c(text);

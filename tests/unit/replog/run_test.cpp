@@ -1,4 +1,5 @@
 // A run stands for exactly the entries that its commands would be alone, wherever it is cut.
+#include "base/bytes/crc32c.hpp"
 #include "tests/unit/replog/replica.hpp"
 #include "tests/unit/replog/runs.hpp"
 
@@ -39,7 +40,9 @@ TEST_CASE("every part of a run has the entries of its commands", "[replog][run]"
     for (std::size_t i = offset; i < offset + size; ++i)
       expected.push_back({Kind::proposal, entry_of_command(head, i, commands[i]), 4});
 
-    const ValueGroup part = ValueGroup::of_run(run).value().slice(offset, size);
+    ValueGroup whole = ValueGroup::of_run(run).value();
+    whole.set_checksum();
+    const ValueGroup part = whole.slice(offset, size);
     const auto received = sent_and_received(Accept{ballot(1, 2), Position(5), part, Position(1)});
 
     REQUIRE(part == ValueGroup(expected));
@@ -63,6 +66,29 @@ TEST_CASE("a message has a whole run as one value", "[replog][run]") {
   CHECK(std::get<Accept>(received.value()).values.run() != nullptr);
   CHECK(size_of(run) < 5300);
   CHECK(size_of(run.plain()) > 20'000);
+}
+
+TEST_CASE("a message shares the data of a run or a large value, and passes its checksum on",
+          "[replog][run]") {
+  ValueGroup values = GENERATE(run_of(Kind::proposal, {"a", "b"}, 3),
+                               ValueGroup{Value{Kind::packed, Bytes(std::string(4099, 'x')), 3}});
+  values.set_checksum();
+  const auto envelope_of = [](const ValueGroup& some) {
+    return Envelope{ClusterUid(1), two, 5, Accept{ballot(1, 2), Position(1), some, Position(1)}};
+  };
+
+  const SplitBytes sent = encode_split(envelope_of(values));
+  const Bytes arrived = sent.joined();
+  const ValueGroup received = std::get<Accept>(decode_envelope(arrived).value().message).values;
+
+  CHECK(static_cast<const void*>(sent.body.data()) == values.sole().data.data());
+  CHECK(static_cast<const void*>(received.sole().data.data()) == arrived.data() + sent.head.size());
+  CHECK(received == values);
+  CHECK(received.checksum() == crc32c(values.sole().data));
+  CHECK_FALSE(decode_envelope(sent.head).has_value());
+  const SplitBytes for_old_member = encode_split(envelope_of(values.plain()));
+  CHECK(for_old_member.body.empty());
+  CHECK_FALSE(decode_envelope(SplitBytes{for_old_member.head, sent.body}.joined()).has_value());
 }
 
 TEST_CASE("only appends of one term are combined to a run", "[replog][run]") {

@@ -34,7 +34,9 @@ inline ValueGroup run_of(Kind kind, const std::vector<std::string>& items, std::
   write_run_list(items, list);
   const Bytes data = kind == Kind::data ? Bytes(list.take())
                                         : run_of_commands({.session = 9, .sequence = 120}, items);
-  return ValueGroup::of_run({kind, data, term}).value();
+  ValueGroup run = ValueGroup::of_run({kind, data, term}).value();
+  run.set_checksum();
+  return run;
 }
 
 }  // namespace cluster::replog::test

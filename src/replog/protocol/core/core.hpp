@@ -199,6 +199,10 @@ class Core {
   const Configuration& configuration() const { return configuration_; }
   Members members(Time now) const;
   bool knows_runs(NodeId member) const;  // False too while its version is not known.
+  // True if this leader's quorum does not wait for the member. A witness waits for all voters.
+  bool is_spare(NodeId member) const {
+    return pipeline_ && !configuration_.has_witness() && pipeline_->is_spare(member);
+  }
   // True if this member was removed by the configuration of `configuration().since()`.
   bool is_removed() const;
   Error removal() const;

@@ -31,10 +31,10 @@ void SendQueue::push_raw(Bytes bytes) {
 
 void SendQueue::push_frame(Bytes payload) {
   Header header = wire::encode_frame_header(payload.view());
-  push_frame(std::move(payload), header);
+  push_frame({std::move(payload)}, header);
 }
 
-void SendQueue::push_frame(Bytes payload, const Header& header) {
+void SendQueue::push_frame(SplitBytes payload, const Header& header) {
   since_part_ += payload.size();
   add_frame(std::move(payload), header);
   // A flood of frames must not delay large messages forever.
@@ -55,7 +55,7 @@ void SendQueue::add_part() {
   Bytes part = message.slice(large_sent_, size);
   Header header = wire::encode_frame_header(
       part.view(), is_last ? wire::FrameKind::last_part : wire::FrameKind::part);
-  add_frame(std::move(part), header);
+  add_frame({std::move(part)}, header);
   large_bytes_ -= size;
   large_sent_ += size;
   if (!is_last) return;
@@ -63,16 +63,10 @@ void SendQueue::add_part() {
   large_sent_ = 0;
 }
 
-void SendQueue::add_frame(Bytes payload, const Header& header) {
-  bool is_copied = payload.size() <= copied_payload_max;
-  std::string& head = open_head(header.size() + (is_copied ? payload.size() : 0));
-  bytes_ += header.size() + payload.size();
-  head.append(header.data(), header.size());
-  if (is_copied) {
-    head.append(payload.view());
-  } else {
-    segments_.back().body = std::move(payload);
-  }
+void SendQueue::add_frame(SplitBytes payload, const Header& header) {
+  push_raw(ByteView(header.data(), header.size()));
+  push_raw(std::move(payload.head));
+  if (!payload.body.empty()) push_raw(std::move(payload.body));
 }
 
 std::string& SendQueue::open_head(std::size_t more) {

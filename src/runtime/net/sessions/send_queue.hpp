@@ -10,6 +10,7 @@
 #include <span>
 #include <string>
 
+#include "base/bytes/split_bytes.hpp"
 #include "cluster/types.hpp"
 #include "runtime/framing/frame.hpp"
 
@@ -23,7 +24,7 @@ class SendQueue {
   // together.
   using Header = std::array<char, wire::frame_header_size>;
   void push_frame(Bytes payload);
-  void push_frame(Bytes payload, const Header&);
+  void push_frame(SplitBytes payload, const Header&);
   // Adds a large message as parts. Frames that are pushed in the meantime are sent between them.
   void push_parts(Bytes payload);
 
@@ -45,7 +46,7 @@ class SendQueue {
   };
 
   std::string& open_head(std::size_t more);
-  void add_frame(Bytes payload, const Header&);
+  void add_frame(SplitBytes payload, const Header&);
   void add_part();
 
   std::deque<Segment> segments_;

@@ -90,11 +90,12 @@ Result<std::shared_ptr<TlsContext>> SessionContext::security() {
 }
 
 const std::array<char, wire::frame_header_size>& SessionContext::frame_header(
-    const Bytes& payload) {
-  bool is_known = payload.data() == framed_.data() && payload.size() == framed_.size();
-  if (is_known && !payload.empty()) return frame_header_;
-  framed_ = payload.size() >= remembered_min ? payload : Bytes();
-  frame_header_ = wire::encode_frame_header(payload.view());
+    const SplitBytes& payload) {
+  const bool is_worth_it = payload.body.empty() && payload.size() >= remembered_min;
+  const bool is_known = payload.head.data() == framed_.data() && payload.size() == framed_.size();
+  if (is_worth_it && is_known) return frame_header_;
+  framed_ = is_worth_it ? payload.head : Bytes();
+  frame_header_ = wire::encode_frame_header(payload);
   return frame_header_;
 }
 

@@ -101,7 +101,7 @@ class SessionContext {
 
   // Returns the header of a frame. It is cached, because the same bytes often go to several peers,
   // and the checksum need not be computed again.
-  const std::array<char, wire::frame_header_size>& frame_header(const Bytes& payload);
+  const std::array<char, wire::frame_header_size>& frame_header(const SplitBytes& payload);
 
   // Sends the session's queue after the callbacks that are due have run, so that messages queued by
   // them are sent together.

@@ -94,7 +94,7 @@ std::string TcpSession::local_host() const {
 
 bool TcpSession::is_local() const { return unix_path(peer_).has_value(); }
 
-bool TcpSession::send(Bytes message) {
+bool TcpSession::send(SplitBytes message) {
   if (handler_ == nullptr || state_ == State::failing || state_ == State::over) return false;
   if (message.size() > runtime::message_size_max) {
     fail_later({Errc::too_large, "a message of " + std::to_string(message.size()) +
@@ -114,7 +114,7 @@ bool TcpSession::send(Bytes message) {
   context_.counters.frames_sent.add();
   bool is_overtaken = runtime::is_log_lane(lane_) && message.size() >= runtime::large_message_min;
   if (is_overtaken) {
-    queue_.push_parts(std::move(message));
+    queue_.push_parts(message.joined());
   } else {
     const auto& header = context_.frame_header(message);
     queue_.push_frame(std::move(message), header);

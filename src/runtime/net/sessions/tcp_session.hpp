@@ -43,7 +43,7 @@ class TcpSession : public std::enable_shared_from_this<TcpSession> {
   static std::shared_ptr<TcpSession> accept(SessionContext&, runtime::SessionId,
                                             runtime::ListenerId, HandedSocket);
 
-  bool send(Bytes message);
+  bool send(SplitBytes message);
   std::size_t queued_bytes() const { return queue_.bytes() + (tls_ ? tls_->unsent().size() : 0); }
   std::size_t bytes_in_transit() const;
   const runtime::PeerIdentity& peer() const;

@@ -192,6 +192,10 @@ std::string TcpTransport::local_host(runtime::SessionId id) const {
 }
 
 bool TcpTransport::send(runtime::SessionId id, Bytes message) {
+  return send_split(id, {std::move(message)});
+}
+
+bool TcpTransport::send_split(runtime::SessionId id, SplitBytes message) {
   auto found = sessions_.find(id);
   return found != sessions_.end() && found->second->send(std::move(message));
 }

@@ -38,6 +38,7 @@ class TcpTransport final : public runtime::Transport {
   std::vector<std::string> own_names() override;
   std::string local_host(runtime::SessionId) const override;
   bool send(runtime::SessionId, Bytes message) override;
+  bool send_split(runtime::SessionId, SplitBytes message) override;
   std::size_t queued_bytes(runtime::SessionId) const override;
   std::size_t bytes_in_transit(runtime::SessionId) const override;
   void close(runtime::SessionId) override;
