@@ -1,12 +1,10 @@
 #include "client/transfers/file_upload.hpp"
 
 #include <sys/mman.h>
-#include <unistd.h>
 #include <cerrno>
-#include <string>
-#include "api/model/uploads.hpp"
 #include "base/files/file_records.hpp"
 #include "base/files/owned_file.hpp"
+#include "client/transfers/uploads.hpp"
 
 namespace cluster::transfers {
 
@@ -25,12 +23,7 @@ Result<std::vector<Bytes>> pack_file(ByteView contents, bool is_executable) {
   } while (!piece.empty());
   out.put({.kind = agentlib::FileRecord::end});
   if (out.error() != 0) return agentlib::system_error("pack an upload", out.error());
-
-  const off_t size = ::lseek(memory.get(), 0, SEEK_CUR);
-  std::string stream(static_cast<std::size_t>(size), '\0');
-  if (::pread(memory.get(), stream.data(), stream.size(), 0) != size)
-    return agentlib::system_error("read an upload", errno);
-  return split_upload(stream);
+  return split_written(memory.get());
 }
 
 }  // namespace cluster::transfers

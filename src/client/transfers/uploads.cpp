@@ -18,8 +18,9 @@
 namespace cluster::transfers {
 namespace {
 
-// Returns the file stream of a file, or of the contents of a directory.
-Result<std::string> read_upload(const std::filesystem::path& source, std::size_t size_max) {
+// Returns the chunks of the file stream of a file, or of the contents of a directory. Subtracts the
+// stream's size from `size_max`.
+Result<std::vector<Bytes>> read_upload(const std::filesystem::path& source, std::size_t& size_max) {
   // The file cannot grow, so reading stops at the limit.
   const agentlib::OwnedFile memory(::memfd_create("upload", MFD_CLOEXEC | MFD_ALLOW_SEALING));
   if (!memory || ::ftruncate(memory.get(), static_cast<off_t>(size_max)) != 0 ||
@@ -40,11 +41,8 @@ Result<std::string> read_upload(const std::filesystem::path& source, std::size_t
                              "a volume or an image for large data",
                              source.string(), job_upload_size_max >> 20)};
   }
-  const off_t size = ::lseek(memory.get(), 0, SEEK_CUR);
-  std::string stream(static_cast<std::size_t>(size), '\0');
-  if (::pread(memory.get(), stream.data(), stream.size(), 0) != size)
-    return agentlib::system_error("read an upload", errno);
-  return stream;
+  size_max -= static_cast<std::size_t>(::lseek(memory.get(), 0, SEEK_CUR));
+  return split_written(memory.get());
 }
 
 Result<void> check_upload_paths(const StageSpec& stage) {
@@ -78,15 +76,23 @@ Result<std::vector<Bytes>> pack_uploads(JobSpec& job, const std::string& directo
                         job_uploads_max)};
       }
       if (digest.empty()) {
-        const auto stream = read_upload(std::filesystem::path(directory) / upload.source, left);
-        if (!stream) return stream.error();
-        left -= stream->size();
-        for (Bytes& chunk : split_upload(*stream)) chunks.push_back(std::move(chunk));
+        const auto parts = read_upload(std::filesystem::path(directory) / upload.source, left);
+        if (!parts) return parts.error();
+        chunks.insert(chunks.end(), parts->begin(), parts->end());
         digest = sha256_hex(chunks.back().view());
       }
       upload.digest = digest;
     }
   }
+  return chunks;
+}
+
+Result<std::vector<Bytes>> split_written(int file) {
+  const auto size = static_cast<std::size_t>(::lseek(file, 0, SEEK_CUR));
+  void* stream = ::mmap(nullptr, size, PROT_READ, MAP_SHARED | MAP_POPULATE, file, 0);
+  if (stream == MAP_FAILED) return agentlib::system_error("read an upload", errno);
+  std::vector<Bytes> chunks = split_upload(ByteView(static_cast<const char*>(stream), size));
+  ::munmap(stream, size);
   return chunks;
 }
 

@@ -13,4 +13,7 @@ namespace cluster::transfers {
 // sources begin at `directory`. Fails with `too_large` beyond the limits of api/model/uploads.hpp.
 Result<std::vector<Bytes>> pack_uploads(JobSpec&, const std::string& directory);
 
+// Returns the chunks of the file stream that has just been written to this file in memory.
+Result<std::vector<Bytes>> split_written(int file);
+
 }  // namespace cluster::transfers
