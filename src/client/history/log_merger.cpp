@@ -202,7 +202,8 @@ std::optional<LogBatch> LogMerger::take_batch() {
         lines.push_back(std::move(output.lines.front()));
     }
   }
-  std::ranges::stable_sort(lines.begin() + held, lines.end(), {}, &TaskLogLine::at);
+  if (!std::ranges::is_sorted(lines.begin() + held, lines.end(), {}, &TaskLogLine::at))
+    std::ranges::stable_sort(lines.begin() + held, lines.end(), {}, &TaskLogLine::at);
   const bool was_caught_up =
       std::exchange(is_caught_up_, is_caught_up_ || limit == WallTime::max());
   if (!was_caught_up && options_.tail && lines.size() > *options_.tail)
