@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <malloc.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -26,14 +25,6 @@
 
 namespace cluster::app {
 namespace {
-
-// By default glibc raises both thresholds to the size of the largest block that was freed. Each
-// thread would then keep the memory of several large jobs that the state has forgotten.
-void return_large_blocks() {
-  constexpr int large_block_min = 4 << 20;
-  ::mallopt(M_MMAP_THRESHOLD, large_block_min);
-  ::mallopt(M_TRIM_THRESHOLD, 2 * large_block_min);
-}
 
 // Warns of the certificate of a user, or for a master that of an agent: other daemons would close
 // every connection without a reason that they could show. A daemon that needs none of them works.
@@ -153,7 +144,6 @@ int run_daemon(const ConfiguredNode& configured, const DaemonOptions& daemon) {
   auto options = daemon_node_options(configured, *security);
   if (!options) return fail(options.error());
   warn_of_role(*security, options->is_member);
-  return_large_blocks();
   // Must come first, so that the signals are blocked in the runtime's threads too.
   SignalWait signals;
   DaemonLog sink;

@@ -42,10 +42,17 @@ ExecSession::~ExecSession() {
 }
 
 bool ExecSession::Output::confirm(std::uint64_t end) {
-  if (end < offset || end - offset > data.size()) return false;
-  data.erase(0, static_cast<std::size_t>(end - offset));
+  if (end < offset || end - offset > size()) return false;
+  const auto count = static_cast<std::size_t>(end - offset);
+  if (count > sent.size()) send();
+  sent = count == sent.size() ? Bytes() : sent.slice(count, sent.size() - count);
   offset = end;
   return true;
+}
+
+Bytes ExecSession::Output::send() {
+  if (!unsent.empty()) sent = Bytes(std::move(std::exchange(unsent, {}).insert(0, sent.view())));
+  return sent;
 }
 
 void ExecSession::write(const wire::WriteExec& message, Answer answer) {
@@ -100,10 +107,9 @@ void ExecSession::read(const wire::ReadExec& message, Answer answer, Clock::time
 }
 
 void ExecSession::answer_reader(bool is_late) {
-  const bool has_data = !output_.data.empty() || !error_.data.empty();
+  const bool has_data = output_.size() != 0 || error_.size() != 0;
   if (!reader_ || (!has_data && !has_ended() && !is_late)) return;
-  wire::ExecOutput answer{
-      .output = Bytes(output_.data), .error = Bytes(error_.data), .ended = has_ended()};
+  wire::ExecOutput answer{.output = output_.send(), .error = error_.send(), .ended = has_ended()};
   if (answer.ended) {
     const ExecReport::Kind kind = end_ ? end_->kind : ExecReport::failed;
     if (!end_) answer.problem = "its supervisor died";
@@ -132,8 +138,7 @@ void ExecSession::fill(pollfd* files) const {
   files[0] = {.fd = process_.link, .events = POLLIN, .revents = 0};
   files[1] = {.fd = input_.empty() ? -1 : process_.input, .events = POLLOUT, .revents = 0};
   const auto wanted = [](int file, const Output& output) {
-    return pollfd{
-        .fd = output.data.size() < output_max ? file : -1, .events = POLLIN, .revents = 0};
+    return pollfd{.fd = output.size() < output_max ? file : -1, .events = POLLIN, .revents = 0};
   };
   files[2] = wanted(process_.output, output_);
   files[3] = wanted(process_.error, error_);
@@ -151,10 +156,12 @@ void ExecSession::read_from(int& file, Output& output) {
   int waiting = 0;
   ::ioctl(file, FIONREAD, &waiting);
   const auto piece = std::clamp<std::size_t>(static_cast<std::size_t>(waiting), 4096, output_max);
-  const std::size_t before = output.data.size();
-  output.data.resize(before + piece);
-  const ssize_t n = ::read(file, output.data.data() + before, piece);
-  output.data.resize(before + static_cast<std::size_t>(std::max<ssize_t>(n, 0)));
+  const std::size_t before = output.unsent.size();
+  ssize_t n = 0;
+  output.unsent.resize_and_overwrite(before + piece, [&](char* data, std::size_t) {
+    n = ::read(file, data + before, piece);
+    return before + static_cast<std::size_t>(std::max<ssize_t>(n, 0));
+  });
   if (n > 0 || (n < 0 && (errno == EAGAIN || errno == EINTR))) return;
   close_file(file);  // The terminal of an ended command reports EIO.
 }
@@ -203,10 +210,10 @@ void ExecSession::take_file(ExecReport::Kind kind, int file) {
 // than `output_max`.
 void ExecSession::drain(int& file, Output& output) {
   if (output.end() >= output.drain_end) close_file(file);
-  while (file >= 0 && output.data.size() < output_max) {
-    const std::size_t before = output.data.size();
+  while (file >= 0 && output.size() < output_max) {
+    const std::size_t before = output.size();
     read_from(file, output);
-    if (output.data.size() == before || output.end() >= output.drain_end) close_file(file);
+    if (output.size() == before || output.end() >= output.drain_end) close_file(file);
   }
 }
 

@@ -48,12 +48,15 @@ class ExecSession {
  private:
   // Output that the client has not confirmed.
   struct Output {
-    std::string data{};
-    std::uint64_t offset = 0;     // The offset of the first byte of `data`.
+    Bytes sent{};
+    std::string unsent{};
+    std::uint64_t offset = 0;     // The offset of the first byte of `sent`.
     std::uint64_t drain_end = 0;  // Later bytes can only be from background processes.
 
     bool confirm(std::uint64_t end);
-    std::uint64_t end() const { return offset + data.size(); }
+    Bytes send();  // Returns all of it.
+    std::size_t size() const { return sent.size() + unsent.size(); }
+    std::uint64_t end() const { return offset + size(); }
   };
   struct Reader {
     Answer answer;

@@ -198,10 +198,12 @@ std::vector<CustomForm> admin_forms(const NamedTypes<Entries...>&) {
 
 // Bulk data is announced to the encoder, which would otherwise copy it twice.
 unsigned expected_words(const AdminBody& body) {
+  const Shape& bodies = shape_of<AdminBody>();
   std::size_t size = 0;
-  if (const auto* input = body.get_if<WriteExec>()) size = input->data.size();
-  if (const auto* exec = body.get_if<ExecOutput>()) size = exec->output.size() + exec->error.size();
-  if (const auto* chunk = body.get_if<LogChunk>()) size = chunk->data.size();
+  for (const ShapeMember& field : bodies.members[bodies.count(&body)].shape->members) {
+    if (field.shape->kind == Shape::Kind::bytes)
+      size += field.shape->text(field.in(bodies.content(&body))).size();
+  }
   return usual_words_max + static_cast<unsigned>(size / sizeof(capnp::word));
 }
 

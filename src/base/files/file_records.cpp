@@ -98,12 +98,12 @@ bool RecordReader::take(FileRecord& record) {
 }
 
 bool RecordReader::take_piece(std::string& data, std::uint64_t& hole) {
-  data.clear();
   hole = 0;
   char size_bytes[4];
   if (!read(size_bytes, sizeof size_bytes)) return false;
   const auto size = number_at<std::uint32_t>(size_bytes);
   if (size == hole_size) {
+    data.clear();
     char length[8];
     if (!read(length, sizeof length)) return false;
     hole = number_at<std::uint64_t>(length);

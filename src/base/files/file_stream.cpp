@@ -151,7 +151,6 @@ class Sender {
   }
 
   void send_content(int file, const std::string& path) {
-    std::vector<char> buffer(piece_size_max);
     off_t at = 0;
     while (out_.error() == 0) {
       if (const off_t data = ::lseek(file, at, SEEK_DATA); data > at) {
@@ -162,11 +161,11 @@ class Sender {
         if (end > at) out_.put_hole(static_cast<std::uint64_t>(end - at));
         break;
       }
-      const ssize_t size = ::pread(file, buffer.data(), buffer.size(), at);
+      const ssize_t size = ::pread(file, buffer_.data(), buffer_.size(), at);
       if (size < 0 && errno == EINTR) continue;
       if (size < 0) fail(path, std::strerror(errno));
       if (size <= 0) break;
-      out_.put_piece(buffer.data(), static_cast<std::uint32_t>(size));
+      out_.put_piece(buffer_.data(), static_cast<std::uint32_t>(size));
       at += size;
     }
     out_.put_piece(nullptr, 0);
@@ -179,6 +178,7 @@ class Sender {
   }
 
   RecordWriter out_;
+  std::vector<char> buffer_ = std::vector<char>(piece_size_max);
   const Complaint& complain_;
   bool skips_special_ = false;
   bool is_complete_ = true;

@@ -20,7 +20,7 @@ constexpr Duration exec_close_max = std::chrono::seconds(2);
 constexpr Duration exec_silence_max = std::chrono::seconds(60);
 constexpr Duration exec_heartbeat_interval = std::chrono::seconds(10);
 constexpr Duration exec_retry_pause = std::chrono::milliseconds(200);
-constexpr std::size_t exec_input_part_max = 256 << 10;
+constexpr std::size_t exec_input_part_max = 1 << 20;
 
 }  // namespace
 

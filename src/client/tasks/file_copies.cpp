@@ -28,15 +28,19 @@ void add_copy_problems(std::string& report, std::string_view text) {
 
 // Reads a whole part, or less at the end.
 Result<void> read_copy_part(int pipe, Bytes& part) {
-  std::string data(file_copy_part_size, '\0');
-  std::size_t size = 0;
-  while (size < data.size()) {
-    const ssize_t count = ::read(pipe, &data[size], data.size() - size);
-    if (count == 0) break;
-    if (count > 0) size += static_cast<std::size_t>(count);
-    if (count < 0 && errno != EINTR) return agentlib::system_error("read the files", errno);
-  }
-  data.resize(size);
+  int error = 0;
+  std::string data;
+  data.resize_and_overwrite(file_copy_part_size, [&](char* to, std::size_t) {
+    std::size_t size = 0;
+    while (size < file_copy_part_size && error == 0) {
+      const ssize_t count = ::read(pipe, to + size, file_copy_part_size - size);
+      if (count == 0) break;
+      if (count > 0) size += static_cast<std::size_t>(count);
+      if (count < 0 && errno != EINTR) error = errno;
+    }
+    return size;
+  });
+  if (error != 0) return agentlib::system_error("read the files", error);
   part = Bytes(std::move(data));
   return {};
 }
@@ -64,13 +68,19 @@ Op<ExecResult> receive_into_pipe(Call call, std::shared_ptr<ExecChannel> channel
     return agentlib::write_whole(pipe, part.view());
   };
   std::string errors;
-  for (;;) {
-    const auto event = co_await channel->read(call);
+  for (Op<ExecEvent> next = channel->read(call);;) {
+    const auto event = co_await next;
     if (!event) co_return event.error();
+    // The agent sends the next part while this one is written.
+    if (!event->has_ended) next = channel->read(call);
     if (errors.size() < file_copy_report_max) errors += event->error.view();
     part = event->output;
     const auto written = co_await call.blocking(drain);
     if (written && !event->has_ended) continue;
+    if (!event->has_ended) {
+      static_cast<void>(co_await channel->close(call));
+      static_cast<void>(co_await next);
+    }
     // If the pipe is closed, the receiver says why.
     errors += event->message;
     co_return ExecResult{.error = Bytes(std::move(errors)),

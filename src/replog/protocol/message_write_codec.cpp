@@ -1,6 +1,4 @@
 // Encodes the log's messages as Cap'n Proto.
-#include <algorithm>
-#include <cstring>
 #include <utility>
 #include <vector>
 
@@ -9,6 +7,7 @@
 #include "replog/protocol/messages.hpp"
 #include "replog/protocol/run.hpp"
 #include "replog/protocol/snapshot_magic.hpp"
+#include "runtime/framing/flat_builder.hpp"
 
 namespace cluster::replog {
 namespace {
@@ -301,43 +300,6 @@ void put(EnvelopeWire::Builder to, const HostBeat& m) {
 }
 void put(EnvelopeWire::Builder to, const NoSuchLog&) { to.initNoSuchLog(); }
 
-// Builds a message in its final buffer: a header, then one segment. If the estimated size is too
-// small, the rest goes to extra segments, and everything is copied at the end.
-class FlatBuilder final : public capnp::MessageBuilder {
- public:
-  explicit FlatBuilder(std::size_t words) : text_((words + 1) * sizeof(capnp::word), '\0') {}
-
-  kj::ArrayPtr<capnp::word> allocateSegment(unsigned words_min) override {
-    auto* first = reinterpret_cast<capnp::word*>(text_.data()) + 1;
-    std::size_t words = text_.size() / sizeof(capnp::word) - 1;
-    if (!is_used_ && words_min <= words) {
-      is_used_ = true;
-      return kj::arrayPtr(first, words);
-    }
-    is_used_ = true;
-    more_.push_back(kj::heapArray<capnp::word>(std::max<std::size_t>(words_min, 8192)));
-    std::memset(more_.back().begin(), 0, more_.back().size() * sizeof(capnp::word));
-    return more_.back();
-  }
-
-  Bytes take() {
-    if (!more_.empty()) {
-      auto all = capnp::messageToFlatArray(*this);
-      return Bytes(ByteView(all.asChars().begin(), all.asChars().size()));
-    }
-    std::size_t words = getSegmentsForOutput()[0].size();
-    std::uint32_t header[] = {0, static_cast<std::uint32_t>(words)};  // One segment of this size.
-    std::memcpy(text_.data(), header, sizeof(header));
-    text_.resize((words + 1) * sizeof(capnp::word));
-    return Bytes(std::move(text_));
-  }
-
- private:
-  std::string text_;
-  bool is_used_ = false;
-  std::vector<kj::Array<capnp::word>> more_;
-};
-
 // Returns an upper estimate of a message's size in words.
 std::size_t words_of(const Message& message) {
   auto of_data = [](const auto& data) { return data.size() / sizeof(capnp::word) + 1; };
@@ -367,7 +329,7 @@ std::size_t words_of(const Message& message) {
 }  // namespace
 
 SplitBytes encode_split(const Envelope& envelope) {
-  FlatBuilder builder(words_of(envelope.message) + envelope.incarnations.size());
+  wire::FlatBuilder builder(words_of(envelope.message) + envelope.incarnations.size());
   auto root = builder.initRoot<EnvelopeWire>();
   root.setCluster(envelope.cluster.value());
   root.setFrom(envelope.from.value());

@@ -4,10 +4,10 @@
 #include <array>
 #include <string>
 
+#include "runtime/framing/flat_builder.hpp"
+
 namespace cluster::wire {
 namespace {
-
-constexpr std::size_t large_segment_words = 4096;
 
 // Returns the same as `messageToFlatArray`, with one copy less.
 Bytes flat_bytes(kj::ArrayPtr<const capnp::word> segment) {
@@ -19,27 +19,23 @@ Bytes flat_bytes(kj::ArrayPtr<const capnp::word> segment) {
   return Bytes(std::move(flat));
 }
 
-Bytes flat_bytes(capnp::MessageBuilder& message) {
-  const auto segments = message.getSegmentsForOutput();
-  if (segments.size() == 1 && segments[0].size() >= large_segment_words)
-    return flat_bytes(segments[0]);
-  const auto words = capnp::messageToFlatArray(message);
-  return Bytes(ByteView(words.asChars().begin(), words.asChars().size()));
-}
-
 }  // namespace
 
 Bytes encode_message(void (*fill)(void* context, capnp::MessageBuilder&), void* context,
                      unsigned words_expected, std::vector<std::uint64_t>* room) {
-  const auto finish = [&](capnp::MessageBuilder& message) {
+  const auto finish = [&](capnp::MessageBuilder& message, FlatBuilder* flat = nullptr) {
     fill(context, message);
     const auto segments = message.getSegmentsForOutput();
-    if (segments.size() == 1) return flat_bytes(message);
+    if (segments.size() == 1) {
+      // A message that is much smaller than expected is copied, so that it keeps no spare memory.
+      const bool is_filled = flat != nullptr && segments[0].size() >= words_expected / 8 * 7;
+      return is_filled ? flat->take() : flat_bytes(segments[0]);
+    }
     std::size_t words = 0;
     for (const auto& segment : segments) words += segment.size();
-    capnp::MallocMessageBuilder whole(static_cast<capnp::uint>(words));
+    FlatBuilder whole(words);
     fill(context, whole);
-    return flat_bytes(whole);
+    return whole.take();
   };
   try {
     if (room != nullptr) {  // The builder needs zeros, and leaves zeros.
@@ -49,8 +45,8 @@ Bytes encode_message(void (*fill)(void* context, capnp::MessageBuilder&), void* 
       return finish(message);
     }
     if (words_expected > usual_words_max) {
-      capnp::MallocMessageBuilder message(words_expected);
-      return finish(message);
+      FlatBuilder message(words_expected);
+      return finish(message, &message);
     }
     // Asked for a kibibyte or more, glibc's allocator first merges all its small free blocks, which
     // takes longer than the encoding.
