@@ -1,8 +1,12 @@
 #include "api/wire/field_codec.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <cctype>
+#include <functional>
+#include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace cluster::wire {
@@ -106,9 +110,26 @@ struct FieldCodec::Plan {
     std::unique_ptr<const Plan> inner{};  // Describes the struct, or those in the list.
     bool is_empty = false;                // A member of a union that has no content.
   };
-  struct Alternative {
-    std::uint16_t tag = 0;
-    Slot slot;
+  // A member of a union is bound on first use, because a short command needs few of them.
+  class Alternative {
+   public:
+    Alternative(std::uint16_t tag, std::function<Slot()> bind)
+        : tag_(tag), bind_(std::move(bind)) {}
+    Alternative(const Alternative&) = delete;
+    ~Alternative() { delete slot_.load(); }
+
+    std::uint16_t tag() const { return tag_; }
+    const Slot& slot() const {
+      const Slot* known = slot_;
+      if (known != nullptr) return *known;
+      auto made = std::make_unique<const Slot>(bind_());
+      return slot_.compare_exchange_strong(known, made.get()) ? *made.release() : *known;
+    }
+
+   private:
+    const std::uint16_t tag_;
+    const std::function<Slot()> bind_;
+    mutable std::atomic<const Slot*> slot_ = nullptr;
   };
 
   std::uint16_t words = 0;
@@ -118,7 +139,7 @@ struct FieldCodec::Plan {
   const Shape* variant = nullptr;
   std::size_t variant_offset = 0;
   std::uint32_t tag_bit = 0;
-  std::vector<Alternative> alternatives{};
+  std::vector<std::unique_ptr<const Alternative>> alternatives{};
   // Types that write this whole struct with functions of their own.
   std::vector<Slot> whole{};
 
@@ -225,8 +246,11 @@ class FieldBinder {
       const std::string name(member.name);
       KJ_IF_MAYBE (field, schema.findFieldByName(name.c_str())) {
         check(fits(*member.shape, field->getType()), "another type:", name, schema);
-        plan.alternatives.push_back({.tag = field->getProto().getDiscriminantValue(),
-                                     .slot = bind_field(*member.shape, 0, *field, member.note)});
+        plan.alternatives.push_back(std::make_unique<const Plan::Alternative>(
+            field->getProto().getDiscriminantValue(),
+            [binder = *this, &member, found = *field]() mutable {
+              return binder.bind_field(*member.shape, 0, found, member.note);
+            }));
       } else {
         check(false, "no such union member:", name, schema);
       }
@@ -329,11 +353,10 @@ void FieldCodec::Plan::write(capnp::AnyStruct::Builder out, const void* value) c
   for (const Slot& slot : slots) write_slot(to, slot, *slot.shape, at(value, slot.offset));
   if (!variant) return;
   const void* body = at(value, variant_offset);
-  const Alternative& current = alternatives[variant->count(body)];
-  put_number(to.data, tag_bit, 16, current.tag);
-  if (current.slot.is_empty) return;
-  write_slot(to, current.slot, *current.slot.shape,
-             at(variant->content(body), current.slot.offset));
+  const Alternative& current = *alternatives[variant->count(body)];
+  put_number(to.data, tag_bit, 16, current.tag());
+  const Slot& slot = current.slot();
+  if (!slot.is_empty) write_slot(to, slot, *slot.shape, at(variant->content(body), slot.offset));
 }
 
 void FieldCodec::Plan::write_slot(Out& out, const Slot& slot, const Shape& shape,
@@ -413,8 +436,8 @@ void FieldCodec::Plan::read(Decoding& decoding, capnp::AnyStruct::Reader in, voi
   if (current == alternatives.end()) return decoding.fail("its kind is not known here");
   void* body = variant->make(at(value, variant_offset),
                              static_cast<std::size_t>(current - alternatives.begin()));
-  if (current->slot.is_empty) return;
-  read_slot(decoding, from, current->slot, *current->slot.shape, at(body, current->slot.offset));
+  const Slot& slot = (*current)->slot();
+  if (!slot.is_empty) read_slot(decoding, from, slot, *slot.shape, at(body, slot.offset));
 }
 
 void FieldCodec::Plan::read_slot(Decoding& decoding, const In& in, const Slot& slot,
