@@ -98,6 +98,7 @@ void CopySender::on(NodeId from, std::uint64_t id, const CopyAborted& aborted) {
   if (!is_present(from, id)) return;
   runner_.log().info("a copy is not wanted any more", "by", from, "why", aborted.why);
   served_[from].failure = aborted.why;
+  context_.applier.transient()->forget_catch_up(from);  // Nobody needs the entries after this copy.
   release();
 }
 

@@ -26,7 +26,8 @@ class TransientSnapshots {
 
   void on_read(std::uint64_t id);
   void on_catch_up(NodeId member, Position from);  // The member is sent stored entries.
-  void on_synced(Position end);                    // The state is durable up to `end`.
+  void forget_catch_up(NodeId member) { catching_up_.erase(member); }
+  void on_synced(Position end);  // The state is durable up to `end`.
 
   // Returns the first entry that another member is going to ask for.
   std::optional<Position> first_needed() const;

@@ -80,6 +80,17 @@ TEST_CASE("another message or a large Accept takes the waiting ones along", "[re
   CHECK(busy.ports.sent == "abc");
 }
 
+TEST_CASE("an Accept that was overtaken is chosen as soon as it arrives", "[replog][outbox]") {
+  const bool is_same_leader = GENERATE(false, true);
+  Replica member;
+  const ValueGroup values{Value{Kind::data, bytes("a"), 1}};
+  member.hear(two, Replica::beat(ballot(is_same_leader ? 3 : 2, 2), 2));
+
+  member.hear(two, Accept{ballot(3, 2), Position(1), values, Position(1)});
+
+  CHECK(member.core.chosen_end() == Position(is_same_leader ? 2 : 1));
+}
+
 TEST_CASE("a member is spare until the quorum needs it", "[replog][outbox]") {
   Replica member;
   member.lead();

@@ -550,7 +550,8 @@ class Core {
     int gone_snapshots = 0;
   } asked_;
   NodeId teller_;
-  Position known_chosen_end_;  // Some member has everything before it.
+  Position known_chosen_end_;              // Some member has everything before it.
+  std::pair<Ballot, Position> last_told_;  // The highest end that the leader of a ballot has told.
   Time learn_again_at_ = Time::min();
   Position released_;
 

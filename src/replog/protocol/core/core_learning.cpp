@@ -74,11 +74,14 @@ void Core::on(Time now, NodeId from, const Heartbeat& beat, Effects& effects) {
 // fetched.
 void Core::learn_by_ballot(Time now, NodeId teller, Ballot ballot, Position chosen_end,
                            Effects& effects) {
+  // An Accept that was overtaken may close the gap before an end that is already known.
+  last_told_ = std::max(last_told_, {ballot, chosen_end});
+  const Position told_end = last_told_.first == ballot ? last_told_.second : chosen_end;
   Position end = chosen_end_;
-  while (end < chosen_end) {
+  while (end < told_end) {
     const EntryGroup* held = acceptor_.window().group_at(end);
     if (held == nullptr || held->ballot != ballot) break;
-    end = std::min(held->end(), chosen_end);
+    end = std::min(held->end(), told_end);
   }
   advance(now, end, effects);
   if (chosen_end > known_chosen_end_) known_chosen_end_ = chosen_end;
