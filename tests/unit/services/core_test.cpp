@@ -74,7 +74,9 @@ TEST_CASE("an instance without health checks counts after some seconds, or one a
   CHECK(world.deployment("web") == DeploymentState::succeeded);
 
   world.deploy(world.job("web", "two", 1));
-  world.run(40);
+  world.run(5);
+  CHECK(world.core->counts("web").at(0).ready + world.core->counts("web").at(1).ready == 1);
+  world.run(35);
   CHECK(world.deployment("web") == DeploymentState::running);
   world.run(30);
   CHECK(world.deployment("web") == DeploymentState::succeeded);

@@ -17,11 +17,14 @@ Duration age_of_status(const TaskStatus& status, WallTime now) {
 
 // Returns how long a task without checks must run to count as ready. Those of the first deployment
 // replace nothing, so only a program that fails at once is worth waiting for.
-Duration unchecked_time(const ServiceRecord& service, const TaskRecord& task,
-                        const ServiceTuning& tuning) {
-  const auto& deployment = service.deployment;
-  const bool is_first = deployment && deployment->to == 1 && deployment->from == 0 &&
-                        (is_deploying(service) || task.launched_at <= deployment->ended_at);
+Duration unchecked_time(const ServiceRecord& service, const ServiceVersion& version,
+                        const TaskRecord& task, const ServiceTuning& tuning) {
+  const auto& latest = service.deployment;
+  if (version.number != 1 || !latest) return tuning.healthy_for;
+  // A task that has counted must go on counting when the next deployment begins.
+  const bool is_first = latest->from != 0
+                            ? task.launched_at <= latest->started_at
+                            : is_deploying(service) || task.launched_at <= latest->ended_at;
   return is_first ? std::min<Duration>(tuning.healthy_for, std::chrono::seconds(1))
                   : tuning.healthy_for;
 }
@@ -109,8 +112,9 @@ Instances ServiceCore::count_version(Round& round, const ServiceVersion& version
       // A new leader has not seen the instance become ready.
       known.since = since != time_never ? since : now - age_of_status(*status, round.at.wall);
       const Duration healthy_for = version.settings.deployment.healthy_for.value_or(
-          is_checked(*status, stage.settings) ? Duration::zero()
-                                              : unchecked_time(round.service, task, tuning_));
+          is_checked(*status, stage.settings)
+              ? Duration::zero()
+              : unchecked_time(round.service, version, task, tuning_));
       const bool is_proven = now >= known.since + healthy_for;
       one.health = is_proven ? Instance::Health::ready : Instance::Health::doubtful;
       if (!is_proven) known.proven_at = known.since + healthy_for;
