@@ -3,6 +3,7 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
 add_executable(cluster_supervisor ${sources}
   ${PROJECT_SOURCE_DIR}/src/base/files/client_socket.cpp
   ${PROJECT_SOURCE_DIR}/src/base/files/file_records.cpp
+  ${PROJECT_SOURCE_DIR}/src/base/files/file_replacement.cpp
   ${PROJECT_SOURCE_DIR}/src/base/files/file_stream.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/input_socket.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/job_file_stream.cpp

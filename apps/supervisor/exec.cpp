@@ -221,6 +221,7 @@ void signal_command(const LaunchOrder& order, pid_t task, int number) {
   }
   if (request.way == exec_read_files || request.way == exec_write_files) {
     ::signal(SIGPIPE, SIG_IGN);
+    ::signal(SIGXFSZ, SIG_IGN);  // The write then fails, and the copy can say why.
     ::_exit(copy_files(request));
   }
   ::syscall(SYS_close_range, 3u, ~0u, 4u /* CLOSE_RANGE_CLOEXEC */);

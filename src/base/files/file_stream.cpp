@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/files/file_records.hpp"
+#include "base/files/file_replacement.hpp"
 
 namespace cluster::agentlib {
 
@@ -296,17 +297,20 @@ class Receiver {
   }
 
   bool write_file(int directory, const std::string& path, const FileRecord& record) {
-    OpenFile file(directory < 0 ? -1 : create(directory, path, record.name));
+    const OpenFile named(directory < 0 ? -1 : create(directory, path, record.name));
+    const OpenFile replacement(open_replacement(directory, named.get()));
+    const OpenFile& file = replacement.get() >= 0 ? replacement : named;
     std::string data;
     std::uint64_t hole = 0;
     off_t at = 0;
-    int error = 0;
+    int error = &file == &named && named.get() >= 0 ? empty_file(named.get()) : 0;
     while (in_.take_piece(data, hole)) {
       if (hole == 0 && data.empty()) {
         if (file.get() < 0) return true;
         if (error == 0 && ::ftruncate(file.get(), at) != 0) error = errno;
+        if (error == 0) finish(file.get(), path, record);
+        if (error == 0 && &file != &named) error = put_in_place(directory, record.name, file.get());
         if (error != 0) skip(path, std::strerror(error));
-        finish(file.get(), path, record);
         return true;
       }
       if (hole > static_cast<std::uint64_t>(std::numeric_limits<off_t>::max() - at)) break;
@@ -318,8 +322,7 @@ class Receiver {
   }
 
   int create(int directory, const std::string& path, const std::string& name) {
-    constexpr int flags =
-        O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC;
+    constexpr int flags = O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC;
     int file = ::openat(directory, name.c_str(), flags, 0600);
     if (file < 0 && errno == ELOOP && ::unlinkat(directory, name.c_str(), 0) == 0) {
       file = ::openat(directory, name.c_str(), flags, 0600);
@@ -329,6 +332,10 @@ class Receiver {
     skip(path, file < 0 ? std::strerror(errno) : "there is something that is not a file");
     if (file >= 0) ::close(file);
     return -1;
+  }
+
+  static int empty_file(int file) {
+    return ::lseek(file, 0, SEEK_END) == 0 || ::ftruncate(file, 0) == 0 ? 0 : errno;
   }
 
   static int write_at(int file, const std::string& data, off_t at) {

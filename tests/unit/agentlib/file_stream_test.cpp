@@ -213,3 +213,37 @@ TEST_CASE("only links to places inside the copy stay inside", "[agentlib][copy]"
   CHECK_FALSE(stays_inside("", 5));
   CHECK_FALSE(stays_inside("a/../b", 5));  // `a` may itself be a link.
 }
+
+TEST_CASE("a file is replaced only by a complete one", "[agentlib][copy]") {
+  const bool is_complete = GENERATE(false, true);
+  TestDirectory to;
+  write(to.path() + "/data", "precious");
+
+  const Copied copied = copy_with(
+      [&](int out) {
+        RecordWriter writer(out);
+        writer.put({.kind = FileRecord::file, .mode = 0644, .name = "data"});
+        writer.put_piece("new", 3);
+        if (!is_complete) return false;
+        writer.put_piece(nullptr, 0);
+        writer.put({.kind = FileRecord::end});
+        return true;
+      },
+      {.path = to.path()});
+
+  CHECK(copied.is_received == is_complete);
+  CHECK(contents_of(to.path() + "/data") == (is_complete ? "new" : "precious"));
+  CHECK(std::distance(fs::directory_iterator(to.path()), {}) == 1);
+}
+
+TEST_CASE("a file with hard links gets its new content under all names", "[agentlib][copy]") {
+  TestDirectory from;
+  TestDirectory to;
+  write(from.path() + "/data", "new");
+  write(to.path() + "/data", "longer and old");
+  fs::create_hard_link(to.path() + "/data", to.path() + "/other");
+
+  CHECK(copy(from.path() + "/data", {.path = to.path()}).is_received);
+
+  CHECK(contents_of(to.path() + "/other") == "new");
+}
