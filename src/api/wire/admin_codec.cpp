@@ -1,5 +1,7 @@
 // Encodes the messages of the admin lane from the lists of their fields. Only types that their
 // schema describes in another way have functions here.
+#include <array>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -164,21 +166,34 @@ CustomForm job_list_form() {
               }};
 }
 
+struct JsonForm {
+  bool is_request = false;  // Its descriptor says whether it uses the form.
+  CustomForm form{};  // It lacks the shape, and is empty for other answers than those in JSON.
+};
+
 template <class Entry>
-void add_json_form(std::vector<CustomForm>& forms) {
+consteval JsonForm json_form_of() {
   using Message = typename Entry::Type;
-  constexpr bool is_request = !In<Message, AdminAnswers>;
-  if constexpr (is_request || requires { Entry::is_json; }) {
-    if (is_request && !describe_request(Message()).is_json) return;
-    forms.push_back({.shape = &shape_of<Message>(),
-                     .write_pointer =
-                         [](capnp::AnyPointer::Builder out, const void* value) {
-                           write_json_message(out, shape_of<Message>(), value);
-                         },
-                     .read_pointer =
-                         [](Decoding& decoding, capnp::AnyPointer::Reader in, void* value) {
-                           read_json_message(decoding, in, shape_of<Message>(), value);
-                         }});
+  JsonForm json{.is_request = !In<Message, AdminAnswers>};
+  if constexpr (!In<Message, AdminAnswers> || requires { Entry::is_json; }) {
+    json.form.write_pointer = [](capnp::AnyPointer::Builder out, const void* value) {
+      write_json_message(out, shape_of<Message>(), value);
+    };
+    json.form.read_pointer = [](Decoding& decoding, capnp::AnyPointer::Reader in, void* value) {
+      read_json_message(decoding, in, shape_of<Message>(), value);
+    };
+  }
+  return json;
+}
+
+// `all` has an element for each alternative of `AdminBody`.
+void add_json_forms(std::span<const JsonForm> all, std::vector<CustomForm>& forms) {
+  AdminBody body;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    if (all[i].form.write_pointer == nullptr) continue;
+    body.reset(i);
+    if (all[i].is_request && !describe_request(body).is_json) continue;
+    forms.emplace_back(all[i].form).shape = shape_of<AdminBody>().members[i].shape;
   }
 }
 
@@ -192,7 +207,8 @@ std::vector<CustomForm> admin_forms(const NamedTypes<Entries...>&) {
       text_form<JoinToken, print_token, parse_join_token>(),
       text_form<ServiceSettings, print_settings, parse_service_settings>(),
       text_form<ScheduleSettings, print_schedule, parse_schedule>()};
-  (add_json_form<Entries>(forms), ...);
+  static constexpr std::array json{json_form_of<Entries>()...};
+  add_json_forms(json, forms);
   return forms;
 }
 
