@@ -132,6 +132,7 @@ TEST_CASE("gathered posts keep their order among the others", "[net][host]") {
     }
   });
   done.wait();
+  run_on_node(host, [] {});  // TSan does not see that the wait orders the threads.
 
   CHECK(std::ranges::is_sorted(seen));
 }
