@@ -46,6 +46,7 @@ TEST_CASE("every part of a run has the entries of its commands", "[replog][run]"
     const auto received = sent_and_received(Accept{ballot(1, 2), Position(5), part, Position(1)});
 
     REQUIRE(part == ValueGroup(expected));
+    REQUIRE((part.run() != nullptr) == (size == commands.size()));
     REQUIRE(part.cost() == ValueGroup(expected).cost());
     REQUIRE(std::get<Accept>(received.value()).values == ValueGroup(expected));
     REQUIRE(part.bare() == ValueGroup(expected).bare());
