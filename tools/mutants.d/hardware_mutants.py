@@ -10,7 +10,7 @@ TASKS = ("harder", "tasks")
 MUTANTS = [
     ("what is in transit is sent again", OUTBOX, "is_tracked && sent_bytes != 0", "false && is_tracked", (), NARROW),
     ("entries are taught while their Accept is in transit", "src/replog/driver/transit.cpp",
-     "load->key.content == Content::learned &&", "false &&", (), NARROW),
+     "load->key.content == Content::learned &&", "false &&", (), ("outbox_test",)),
     ("bytes in transit do not delay an election", CORE, "member == options_.self) return;", "member) return;", (), NARROW),
     ("a leader hears nothing from followers that wait", CORE,
      "if (!configuration_.has_voter(options_.self)) return;", "if (ballot.member) return;", (), NARROW),

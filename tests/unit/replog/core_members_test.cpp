@@ -72,6 +72,17 @@ TEST_CASE("a removed member cannot become the leader", "[replog][core]") {
   CHECK(promises(member, two, ballot(7, 2), 5));
 }
 
+TEST_CASE("a hosted replica ignores a stranger that does not know it either", "[replog][core]") {
+  const auto recognition = GENERATE(Sender::Recognition::unstated, Sender::Recognition::no);
+  const Sender stranger{.id = NodeId(9), .incarnation = 99, .recognition = recognition};
+  Replica member;
+
+  const Effects effects = member.step(
+      [&](Effects& e) { member.core.on(member.now, stranger, Replica::beat(ballot(7, 9), 1), e); });
+
+  CHECK(effects.empty() == (recognition == Sender::Recognition::no));
+}
+
 TEST_CASE("one that is told again to stand goes on with its candidacy", "[replog][core]") {
   Replica member;
   member.hear(two, Replica::beat(ballot(3, 2), 1));
@@ -98,6 +109,7 @@ TEST_CASE("a restarted member waits out what it may have granted, unless it alon
                    Value{Kind::config, encode(Configuration::of_voters({one, two})), 0}};
     recovered.entries = {entry};
     Replica member(recovered, with_leases());
+    CHECK(member.core.deadline() > member.now);
     CHECK_FALSE(promises(member, two, ballot(4, 2), 5));
   }
   SECTION("the only voter") {

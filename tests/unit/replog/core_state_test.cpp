@@ -49,6 +49,21 @@ TEST_CASE("a member offers a copy, or its snapshot while its state is behind tha
   CHECK(member.hear(two, Learn{Position(2)}).now == copy_from(10));
 }
 
+TEST_CASE("a snapshot that is too old for a request is made again", "[replog][state]") {
+  CoreOptions in_memory = Replica::options();
+  in_memory.has_state_machine = true;
+  Replica member({.entries = {}}, in_memory);
+  member.step([&](Effects& e) {
+    member.core.on_installed(member.now, DurableReplica::snapshot(9), true, e);
+  });
+  member.hear(three, LearnResponse{{entry(9, ballot(1), "a")}, Position(10)});
+
+  const Effects effects = member.hear(two, SnapshotFetch{.id = 0, .offset = 10});
+
+  CHECK(sent<SnapshotOffered>(effects.now).empty());
+  CHECK(only<MakeSnapshot>(effects.now).size() == 1);
+}
+
 TEST_CASE("a member that has missed becoming a witness asks for a snapshot", "[replog][state]") {
   DurableReplica member;
   const Configuration later(Position(5),

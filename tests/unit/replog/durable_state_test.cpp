@@ -140,6 +140,21 @@ TEST_CASE("a snapshot that lacks its checkpoint stops the member that restores i
   CHECK(members.comes_to_say(2, "must hold the data and the checkpoint"));
 }
 
+TEST_CASE("the entries after a snapshot are kept while it is written", "[replog][state]") {
+  DiskMembers members(1);
+  CallFaults& calls = members.states[0].calls;
+  members.add(3);
+  calls.set("job", CallFaults::waits);
+  auto snapshot = members.logs[0].take_snapshot({.timeout = 60s});
+  REQUIRE(comes_true([&] { return calls.count("job") == 1; }));
+
+  members.add(45);
+
+  const Position first = members.logs[0].range().first;
+  calls.set("job", CallFaults::none);
+  CHECK(first <= get(std::move(snapshot)));
+}
+
 TEST_CASE("a snapshot that nobody reads is deleted, and then holds no entries back",
           "[replog][state]") {
   DiskMembers members(1, [](LogOptions& options) {

@@ -92,17 +92,19 @@ TEST_CASE("a filling store also compacts a log that is within its share", "[repl
 TEST_CASE("writes wait for a slow snapshot instead of filling the store", "[replog][host]") {
   SmallHost small;
   HeldSnapshots machine;
-  Log log = small.open(1, &machine);
+  std::vector<Log> logs;
+  for (std::uint64_t id = GENERATE(1U, 8U); id > 0; --id) logs.push_back(small.open(id, &machine));
   std::promise<void> release;
   machine.released = release.get_future();
-  int written = 0;
+  const Bytes data(std::string(256 << 10, 'x'));
+  std::size_t written = 0;
 
-  while (written < 80 && log.append(Bytes(std::string(256 << 10, 'x')), {.timeout = 500ms}).get())
+  while (written < 80 && logs[written % logs.size()].append(data, {.timeout = 500ms}).get())
     written += 1;
   CHECK(written < 64);
   release.set_value();
 
-  SmallHost::fill(log, 32);
+  SmallHost::fill(logs.front(), 32);
 }
 
 TEST_CASE("removing a log frees its space and its files", "[replog][host]") {

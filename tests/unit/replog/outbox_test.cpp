@@ -17,7 +17,7 @@ struct NotingPorts final : Ports {
   std::uint64_t send(NodeId, SplitBytes message) override {
     return (sent += message.head.view().front()).size();
   }
-  std::uint64_t departed_bytes(NodeId) const override { return sent.size(); }
+  std::uint64_t departed_bytes(NodeId) const override { return 0; }
   bool is_connected(NodeId) const override { return true; }
   std::size_t queued_bytes(NodeId) const override { return 0; }
   void submit(std::vector<Change>, std::vector<Action>) override {}
@@ -78,6 +78,17 @@ TEST_CASE("another message or a large Accept takes the waiting ones along", "[re
   busy.send(two, std::string(is_large ? Outbox::held_bytes_max : 1, 'c'), is_large);
 
   CHECK(busy.ports.sent == "abc");
+}
+
+TEST_CASE("an entry is not taught while its Accept is in transit", "[replog][outbox]") {
+  BusyOutbox busy;
+  const Accept accept{ballot(1), Position(5), {Value{Kind::data, bytes("a"), 1}}, Position(1)};
+  busy.outbox.send(busy.now, two, {Bytes(std::string(5000, 'b'))}, Transit::load_of(accept), false);
+  Message same = LearnResponse{{entry(5, ballot(1), "a")}, Position(7)};
+  Message next = LearnResponse{{entry(6, ballot(1), "a")}, Position(7)};
+
+  CHECK_FALSE(busy.outbox.admit(busy.now, two, same));
+  CHECK(busy.outbox.admit(busy.now, two, next));
 }
 
 TEST_CASE("an Accept that was overtaken is chosen as soon as it arrives", "[replog][outbox]") {

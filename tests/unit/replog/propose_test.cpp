@@ -152,6 +152,10 @@ TEST_CASE("a client leaves a leader whose state does not answer", "[replog][prop
 
   std::unique_lock pause(tickets.states[0].pause, std::defer_lock);
   SECTION("it hangs") { pause.lock(); }
+  SECTION("it hangs, and nobody else may lead") {
+    for (const std::size_t other : {1U, 2U}) tickets.members[other].set_priority(0);
+    pause.lock();
+  }
   SECTION("it fails") { tickets.states[0].is_broken = true; }
 
   CHECK(get(client.propose(Bytes())) == Bytes("2"));

@@ -2,6 +2,8 @@
 #include <deque>
 #include <future>
 
+#include "replog/state/compaction_policy.hpp"
+#include "tests/unit/replog/store_model.hpp"
 #include "tests/unit/replog/tallies.hpp"
 
 using namespace cluster;
@@ -158,6 +160,22 @@ TEST_CASE("loading a state writes at most three times its size in snapshots", "[
 
   CHECK(written > 0);
   CHECK(written <= 3 * state.padding);
+}
+
+TEST_CASE("a large snapshot is due again after entries of its own size", "[replog][state]") {
+  TemporaryFolder folder;
+  const auto store = open_or_fail(folder / "log", StoreKind::journal);
+  const LogOptions options{.snapshots = {.after_bytes = 1 << 20}};
+  replog::CompactionPolicy policy(options, *store);
+  policy.set_snapshot_size(4 << 20);
+  const replog::Value value{.data = Bytes(std::string(1 << 20, 'x'))};
+
+  for (std::uint64_t at = 1; at <= 4; ++at) {
+    CHECK_FALSE(policy.is_due());
+    policy.pass(Position(at), replog::ValueView(value));
+  }
+
+  CHECK(policy.is_due());
 }
 
 TEST_CASE("a slow state delays no other log, not even while its log is closed", "[replog][state]") {
