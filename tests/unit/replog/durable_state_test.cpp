@@ -152,7 +152,8 @@ TEST_CASE("the entries after a snapshot are kept while it is written", "[replog]
 
   const Position first = members.logs[0].range().first;
   calls.set("job", CallFaults::none);
-  CHECK(first <= get(std::move(snapshot)));
+  const Position end = get(std::move(snapshot));
+  CHECK(first <= end);
 }
 
 TEST_CASE("a snapshot that nobody reads is deleted, and then holds no entries back",

@@ -101,7 +101,7 @@ TEST_CASE("writes wait for a slow snapshot instead of filling the store", "[repl
 
   while (written < 80 && logs[written % logs.size()].append(data, {.timeout = 500ms}).get())
     written += 1;
-  CHECK(written < 64);
+  CHECK(written < 44);  // A store counts as nearly full with 40 of them.
   release.set_value();
 
   SmallHost::fill(logs.front(), 32);
