@@ -96,6 +96,7 @@ TEST_CASE("writes wait for a slow snapshot instead of filling the store", "[repl
   for (std::uint64_t id = GENERATE(1U, 8U); id > 0; --id) logs.push_back(small.open(id, &machine));
   std::promise<void> release;
   machine.released = release.get_future();
+  for (Log& log : logs) get(log.append(bytes("The log has a leader now.")));
   const Bytes data(std::string(256 << 10, 'x'));
   std::size_t written = 0;
 
