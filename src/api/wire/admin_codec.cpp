@@ -168,7 +168,7 @@ CustomForm job_list_form() {
 
 struct JsonForm {
   bool is_request = false;  // Its descriptor says whether it uses the form.
-  CustomForm form{};  // It lacks the shape, and is empty for other answers than those in JSON.
+  CustomForm form{};        // Its shape is set later. It is empty for an answer that is not JSON.
 };
 
 template <class Entry>
