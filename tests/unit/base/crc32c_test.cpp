@@ -7,6 +7,7 @@
 
 using cluster::ByteView;
 using cluster::crc32c;
+using cluster::crc32c_joined;
 using cluster::Random;
 
 namespace {
