@@ -255,6 +255,7 @@ LiveView Core::view(Timestamp at) {
   parts_.agents.add_to(view, at.now);
   parts_.frameworks.add_to(view);
   parts_.disk_quotas.add_to(view);
+  if (add_to_view_) add_to_view_(view);
   return view;
 }
 

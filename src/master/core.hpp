@@ -103,6 +103,8 @@ class Core {
   // what its tasks need at the beginning of each round of offers, and `claim_first` is called for
   // that.
   void set_first(std::function<void(Timestamp, Effects&)> claim_first);
+  // `add` completes each view.
+  void set_view_source(std::function<void(LiveView&)> add) { add_to_view_ = std::move(add); }
   void request_round(Timestamp, Effects&);
   void postpone_round(Duration wait = {});
   void delay_next_round(Duration);
@@ -136,6 +138,7 @@ class Core {
 
   const std::unique_ptr<Owned> owned_;  // Holds the objects to which `parts_` refers.
   const Parts& parts_;
+  std::function<void(LiveView&)> add_to_view_;
   Time next_check_ = time_never;     // When to check timeouts and send pings.
   Time last_resumed_ = Time::min();  // Silence before this time is ignored.
 };

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -14,6 +15,10 @@
 #include "cluster/client/roles.hpp"
 #include "master/state/table.hpp"
 #include "master/volume_reports.hpp"
+
+namespace cluster::jobs {
+struct HeldRooms;
+}  // namespace cluster::jobs
 
 namespace cluster::master {
 
@@ -62,7 +67,8 @@ struct LiveView {
   std::map<AgentId, AgentProcess> processes{};
   std::map<std::string, StoredData> stored{};         // It has the roles with a limit for disk.
   std::map<AgentId, AgentUtilization> utilization{};  // Has only agents that have reported it.
-  std::map<AgentId, Duration> fence_waits{};  // `AgentFence::wait` of the agents with fencing.
+  std::map<AgentId, Duration> fence_waits{};      // `AgentFence::wait` of the agents with fencing.
+  std::shared_ptr<const jobs::HeldRooms> held{};  // The job scheduler's ledger; may be null.
 };
 
 }  // namespace cluster::master

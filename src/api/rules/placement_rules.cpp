@@ -47,13 +47,16 @@ std::string PlacementRules::why_never(const JobSpec& job, std::size_t stage,
                                       const AgentRecord& agent) {
   if (avoids_spot(job.stages[stage].settings) && is_spot(agent)) return spot_refusal;
   if (job.stages[stage].settings.placement.empty()) return {};
-  PlacementRules rules(job, stage);
-  const Class its_class = rules.class_of(agent);
-  for (std::size_t i = 0; i < rules.rules_.size(); ++i) {
-    const Rule& rule = rules.rules_[i];
+  return PlacementRules(job, stage).why_always_broken(agent);
+}
+
+std::string PlacementRules::why_always_broken(const AgentRecord& agent) {
+  const Class its_class = class_of(agent);
+  for (std::size_t i = 0; i < rules_.size(); ++i) {
+    const Rule& rule = rules_[i];
     const bool is_for_ever = rule.spec.weight == 0 && is_about_agent(rule.spec.rule);
-    const Group& group = rule.groups[rules.classes_[its_class][i]];
-    if (is_for_ever && !group.matches) return rules.why(its_class, i);
+    const Group& group = rule.groups[classes_[its_class][i]];
+    if (is_for_ever && !group.matches) return why(its_class, i);
   }
   return {};
 }

@@ -71,6 +71,8 @@ class PlacementRules {
   bool set_open(const std::vector<bool>& is_open);
 
   Verdict judge(Class) const;
+  // Like `why_never`, without the rule about spot machines.
+  std::string why_always_broken(const AgentRecord&);
   // Changes when the verdict on some class may have become better.
   std::uint64_t improvements() const { return improvements_; }
 

@@ -4,6 +4,7 @@
 // `batch`. A running task keeps the protection of its class.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -29,13 +30,32 @@ bool importance_reaches(const Tables& tables, std::string_view role, std::string
   return team.empty() || team == team_of_role(tables, other);
 }
 
+inline const ClusterState::Tables& tables_of(const ClusterState& state) { return state.tables(); }
+inline const ClusterView& tables_of(const ClusterView& view) { return view; }
+
 // These return the importance of a waiting and of a running task, as the role `other` sees it.
-Importance waiting_importance_for(const ClusterState&, const StageSpec&, std::string_view other);
-Importance running_importance_for(const ClusterState&, Importance, std::string_view role,
-                                  std::string_view other);
+// `State` is the state or a view of it.
+template <class State>
+Importance waiting_importance_for(const State& state, const StageSpec& stage,
+                                  std::string_view other) {
+  const Importance own = importance_of_waiting(stage);
+  const Importance plain{.task_class = std::min(own.task_class, TaskClass::batch)};
+  return own == plain || importance_reaches(tables_of(state), role_of(stage), other) ? own : plain;
+}
+template <class State>
+Importance running_importance_for(const State& state, Importance own, std::string_view role,
+                                  std::string_view other) {
+  if (own.priority > 0 && !importance_reaches(tables_of(state), role, other)) own.priority = 0;
+  return own;
+}
 
 // Like `may_preempt`, for a running task of this role.
-bool may_preempt_in(const ClusterState&, const JobSpec&, std::size_t stage,
-                    const Importance& running, std::string_view role);
+template <class State>
+bool may_preempt_in(const State& state, const JobSpec& job, std::size_t stage,
+                    const Importance& running, std::string_view role) {
+  const StageSpec& spec = job.stages[stage];
+  const Importance seen = running_importance_for(state, running, role, role_of(spec));
+  return may_preempt(job, stage, seen) && seen < waiting_importance_for(state, spec, role);
+}
 
 }  // namespace cluster::registry
