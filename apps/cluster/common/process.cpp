@@ -1,19 +1,18 @@
 #include "process.hpp"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
-#include <spawn.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <csignal>
-#include <cstring>
 #include <filesystem>
 #include <sstream>
 
 #include "input_file.hpp"
+#include "system.hpp"
 #include "text.hpp"
 
 // The header of glibc 2.36 lacks the declaration for C++.
@@ -174,38 +173,13 @@ bool is_alive(const Process& process) {
 Result<Process> spawn_detached(const std::vector<std::string>& arguments,
                                const std::string& directory, const std::string& log_file) {
   std::error_code failure;
-  std::string program = fs::read_symlink("/proc/self/exe", failure).string();
+  std::vector<std::string> command{fs::read_symlink("/proc/self/exe", failure).string()};
   if (failure) return Error{Errc::failed, "cannot find this program: " + failure.message()};
-  std::vector<char*> argv{program.data()};
-  std::vector<std::string> copies = arguments;
-  for (auto& argument : copies) argv.push_back(argument.data());
-  argv.push_back(nullptr);
-
-  posix_spawn_file_actions_t files;
-  posix_spawn_file_actions_init(&files);
-  posix_spawn_file_actions_addopen(&files, 0, "/dev/null", O_RDONLY, 0);
-  posix_spawn_file_actions_addopen(&files, 1, log_file.c_str(), O_WRONLY | O_CREAT | O_APPEND,
-                                   0644);
-  posix_spawn_file_actions_adddup2(&files, 1, 2);
-  posix_spawn_file_actions_addchdir_np(&files, directory.c_str());
-  posix_spawn_file_actions_addclosefrom_np(&files, 3);
-  posix_spawnattr_t attributes;
-  posix_spawnattr_init(&attributes);
-  sigset_t none, all;
-  sigemptyset(&none);
-  sigfillset(&all);
-  posix_spawnattr_setsigmask(&attributes, &none);
-  posix_spawnattr_setsigdefault(&attributes, &all);
-  posix_spawnattr_setflags(&attributes,
-                           POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-  pid_t pid = 0;
-  int code = posix_spawn(&pid, program.c_str(), &files, &attributes, argv.data(), environ);
-  posix_spawn_file_actions_destroy(&files);
-  posix_spawnattr_destroy(&attributes);
-  if (code != 0) {
-    return Error{Errc::failed, fmt::format("cannot start {}: {}", program, std::strerror(code))};
-  }
-  return Process{.pid = pid, .start_time = start_time_of(pid).value_or(0)};
+  command.insert(command.end(), arguments.begin(), arguments.end());
+  const auto pid =
+      start_program(std::move(command), Detachment{.directory = directory, .log_file = log_file});
+  if (!pid) return pid.error();
+  return Process{.pid = *pid, .start_time = start_time_of(*pid).value_or(0)};
 }
 
 void send_signal(const Process& process, int signal) {

@@ -8,10 +8,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include <cerrno>
+#include <csignal>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <utility>
 
 namespace cluster::app {
 
@@ -63,18 +65,44 @@ Result<void> check_can_listen(const Endpoint& endpoint) {
   return result;
 }
 
-bool run_tool(std::vector<std::string> arguments) {
+Result<pid_t> start_program(std::vector<std::string> arguments,
+                            const std::optional<Detachment>& detachment) {
   std::vector<char*> argv;
   for (std::string& argument : arguments) argv.push_back(argument.data());
   argv.push_back(nullptr);
   posix_spawn_file_actions_t files;
   posix_spawn_file_actions_init(&files);
-  posix_spawn_file_actions_adddup2(&files, STDERR_FILENO, STDOUT_FILENO);
+  posix_spawnattr_t attributes;
+  posix_spawnattr_init(&attributes);
+  if (detachment) {
+    posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+    posix_spawn_file_actions_addopen(&files, STDOUT_FILENO, detachment->log_file.c_str(),
+                                     O_WRONLY | O_CREAT | O_APPEND, 0644);
+    posix_spawn_file_actions_adddup2(&files, STDOUT_FILENO, STDERR_FILENO);
+    posix_spawn_file_actions_addchdir_np(&files, detachment->directory.c_str());
+    posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
+    sigset_t signals;
+    sigemptyset(&signals);
+    posix_spawnattr_setsigmask(&attributes, &signals);
+    sigfillset(&signals);
+    posix_spawnattr_setsigdefault(&attributes, &signals);
+    posix_spawnattr_setflags(&attributes,
+                             POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+  } else {
+    posix_spawn_file_actions_adddup2(&files, STDERR_FILENO, STDOUT_FILENO);
+  }
   pid_t pid = 0;
-  const int failure = ::posix_spawnp(&pid, argv[0], &files, nullptr, argv.data(), environ);
+  const int code = ::posix_spawnp(&pid, argv[0], &files, &attributes, argv.data(), environ);
   posix_spawn_file_actions_destroy(&files);
+  posix_spawnattr_destroy(&attributes);
+  if (code == 0) return pid;
+  return Error{Errc::failed, "cannot start " + arguments.front() + ": " + std::strerror(code)};
+}
+
+bool run_tool(std::vector<std::string> arguments) {
+  const auto pid = start_program(std::move(arguments));
   int status = 0;
-  return failure == 0 && ::waitpid(pid, &status, 0) == pid && status == 0;
+  return pid && ::waitpid(*pid, &status, 0) == *pid && status == 0;
 }
 
 }  // namespace cluster::app
