@@ -5,6 +5,7 @@ add_executable(cluster_supervisor ${sources}
   ${PROJECT_SOURCE_DIR}/src/base/files/file_records.cpp
   ${PROJECT_SOURCE_DIR}/src/base/files/file_replacement.cpp
   ${PROJECT_SOURCE_DIR}/src/base/files/file_stream.cpp
+  ${PROJECT_SOURCE_DIR}/src/base/files/spawn.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/input_socket.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/job_file_stream.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/output_times.cpp

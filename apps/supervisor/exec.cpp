@@ -31,6 +31,7 @@
 #include "agentlib/process/run_files.hpp"
 #include "agentlib/storage/task_pause.hpp"
 #include "base/files/file_stream.hpp"
+#include "base/files/spawn.hpp"
 #include "base/files/whole_file.hpp"
 #include "base/task/check_label.hpp"
 #include "exec_identity.hpp"
@@ -87,13 +88,6 @@ int report_exit(int code) {
 [[noreturn]] void fail(const std::string& what) {
   report_failure(what, errno);
   ::_exit(127);
-}
-
-std::vector<char*> pointers(const std::vector<std::string>& texts) {
-  std::vector<char*> all;
-  for (const std::string& text : texts) all.push_back(const_cast<char*>(text.c_str()));
-  all.push_back(nullptr);
-  return all;
 }
 
 void reset_signals() {
@@ -233,9 +227,9 @@ void signal_command(const LaunchOrder& order, pid_t task, int number) {
     };
     if (std::ranges::none_of(request.variables, replaces)) environment.push_back(own);
   }
-  std::vector<char*> variables = pointers(environment);
+  std::vector<char*> variables = cluster::exec_pointers(environment);
   ::environ = variables.data();
-  ::execvp(request.arguments[0].c_str(), pointers(request.arguments).data());
+  ::execvp(request.arguments[0].c_str(), cluster::exec_pointers(request.arguments).data());
   fail("could not run '" + request.arguments[0] + "'");
 }
 

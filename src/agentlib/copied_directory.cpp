@@ -1,14 +1,10 @@
 #include "agentlib/copied_directory.hpp"
 
 #include <fcntl.h>
-#include <spawn.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
-#include <cerrno>
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
@@ -22,6 +18,7 @@
 #include "agentlib/lmdb_checkpoint.hpp"
 #include "agentlib/process/run_files.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "base/files/spawn.hpp"
 #include "base/random.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/text/hex.hpp"
@@ -70,20 +67,14 @@ bool shares_files(const std::string& directory) {
 // Replaces the directory atomically by a real copy. cp preserves owners, attributes and holes.
 Result<void> unshare_files(const std::string& directory) {
   const std::string draft = directory + ".unshared";
-  const std::string contents = directory + "/.";
-  const std::array<const char*, 7> words{
-      "cp", "-a", "--reflink=auto", "--", contents.c_str(), draft.c_str(), nullptr};
-  pid_t child = 0;
-  int status = -1;
-  if (::posix_spawnp(&child, words[0], nullptr, nullptr, const_cast<char* const*>(words.data()),
-                     environ) == 0) {
-    while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
-    }
-  }
+  const Spawn cp{.arguments = {"cp", "-a", "--reflink=auto", "--", directory + "/.", draft},
+                 .searches_path = true};
+  const pid_t child = cp.start();
+  const bool is_copied = child > 0 && reap_child(child) == 0;
   const runtime::PrivateDescriptor copy(
       [&] { return ::open(draft.c_str(), O_RDONLY | O_CLOEXEC); });
   const bool is_done =
-      status == 0 && ::syncfs(copy.get()) == 0 &&
+      is_copied && ::syncfs(copy.get()) == 0 &&
       ::renameat2(AT_FDCWD, draft.c_str(), AT_FDCWD, directory.c_str(), RENAME_EXCHANGE) == 0;
   remove_tree(draft);
   if (is_done) return {};

@@ -13,9 +13,9 @@
 #include <cerrno>
 #include <cstring>
 
-#include "agentlib/container/run_tool.hpp"
 #include "base/files/owned_file.hpp"
 #include "base/files/record_fields.hpp"
+#include "base/files/spawn.hpp"
 #include "base/files/whole_file.hpp"
 
 using namespace cluster::agentlib;
@@ -72,8 +72,8 @@ void pass_capabilities_to_hook() {
   if (::dup2(input, 0) == 0 && ::dup2(output, 1) == 1 && ::dup2(output, 2) == 2 &&
       ::chdir("/") == 0) {
     ::syscall(SYS_close_range, 3u, ~0u, 0u);
-    ::execve(hook.program.c_str(), exec_pointers(hook.arguments).data(),
-             exec_pointers(hook.environment).data());
+    ::execve(hook.program.c_str(), cluster::exec_pointers(hook.arguments).data(),
+             cluster::exec_pointers(hook.environment).data());
   }
   write_all(2, std::strerror(errno));
   ::_exit(127);

@@ -1,8 +1,6 @@
 #include "agentlib/access/exec_process.hpp"
 
 #include <fcntl.h>
-#include <signal.h>
-#include <spawn.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -11,6 +9,8 @@
 
 #include "agentlib/access/exec_link.hpp"
 #include "agentlib/access/input_socket.hpp"
+#include "base/files/owned_file.hpp"
+#include "base/files/spawn.hpp"
 
 namespace cluster::agentlib {
 
@@ -18,61 +18,31 @@ namespace {
 
 constexpr int pipe_size = 1 << 20;
 
-// The two ends of a pipe or socket. The supervisor's end is above the descriptors 0 to 3, so that
-// it can be copied to any of them.
+// The two ends of a pipe or socket.
 struct Ends {
-  int ours = -1;
-  int theirs = -1;
+  OwnedFile ours;
+  OwnedFile theirs;
 
   bool make_pipe(bool we_write) {
     int ends[2];
     if (::pipe2(ends, O_CLOEXEC) != 0) return false;
     ::fcntl(ends[0], F_SETPIPE_SZ, pipe_size);  // An ordinary user may have reached a limit.
-    return take(ends[we_write ? 1 : 0], ends[we_write ? 0 : 1]);
-  }
-  bool make_input(int file) {
-    return file < 0 ? make_pipe(true) : take(-1, ::fcntl(file, F_DUPFD_CLOEXEC, 0));
+    take(ends[we_write ? 1 : 0], ends[we_write ? 0 : 1]);
+    return true;
   }
   bool make_socket() {
     int ends[2];
-    return ::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == 0 &&
-           take(ends[0], ends[1]);
+    if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) return false;
+    take(ends[0], ends[1]);
+    return true;
   }
-  bool make_nothing() {
-    const int file = ::open("/dev/null", O_RDWR | O_CLOEXEC);
-    return file >= 0 && take(-1, file);
+  void take(int our_end, int their_end) {
+    ours = OwnedFile(our_end);
+    theirs = OwnedFile(their_end);
+    ::fcntl(our_end, F_SETFL, ::fcntl(our_end, F_GETFL) | O_NONBLOCK);
   }
-  bool take(int our_end, int their_end) {
-    ours = our_end;
-    theirs = ::fcntl(their_end, F_DUPFD_CLOEXEC, exec_link_file + 1);
-    ::close(their_end);
-    if (ours >= 0) ::fcntl(ours, F_SETFL, ::fcntl(ours, F_GETFL) | O_NONBLOCK);
-    return theirs >= 0;
-  }
-  void close_all() {
-    for (const int end : {ours, theirs}) {
-      if (end >= 0) ::close(end);
-    }
-  }
+  int for_child() const { return theirs ? theirs.get() : Spawn::null_file; }
 };
-
-int spawn(const std::string& supervisor, std::vector<std::string>& texts, const Ends (&files)[4],
-          pid_t& pid) {
-  std::vector<char*> arguments;
-  for (std::string& text : texts) arguments.push_back(text.data());
-  arguments.push_back(nullptr);
-  char* environment[] = {nullptr};
-  posix_spawn_file_actions_t actions;
-  ::posix_spawn_file_actions_init(&actions);
-  for (int file = 0; file <= exec_link_file; ++file) {
-    ::posix_spawn_file_actions_adddup2(&actions, files[file].theirs, file);
-  }
-  ::posix_spawn_file_actions_addclosefrom_np(&actions, exec_link_file + 1);
-  const int error =
-      ::posix_spawn(&pid, supervisor.c_str(), &actions, nullptr, arguments.data(), environment);
-  ::posix_spawn_file_actions_destroy(&actions);
-  return error;
-}
 
 }  // namespace
 
@@ -93,25 +63,32 @@ Result<ExecProcess> start_exec(const std::string& supervisor, const std::string&
     return Error{Errc::invalid_argument, "the command holds a NUL byte"};
   }
   const bool has_terminal = entry.way.starts_with(exec_terminal);
-  Ends files[4];
-  const bool is_ready = has_terminal
-                            ? files[0].make_nothing() && files[1].make_nothing() &&
-                                  files[2].make_nothing() && files[3].make_socket()
-                            : files[0].make_input(entry.input_file) && files[1].make_pipe(false) &&
-                                  files[2].make_pipe(false) && files[3].make_socket();
-  ExecProcess process;
-  const int error = is_ready ? spawn(supervisor, arguments, files, process.supervisor) : errno;
-  if (error != 0) {
-    for (Ends& ends : files) ends.close_all();
-    return Error{error == E2BIG ? Errc::invalid_argument : Errc::failed,
-                 "cannot start " + supervisor + ": " + std::strerror(error)};
-  }
-  for (const Ends& ends : files) ::close(ends.theirs);
-  process.input = files[0].ours;
-  process.output = files[1].ours;
-  process.error = files[2].ours;
-  process.link = files[3].ours;
-  return process;
+  const auto failure = [&supervisor] {
+    const int code = errno;
+    return Error{code == E2BIG ? Errc::invalid_argument : Errc::failed,
+                 "cannot start " + supervisor + ": " + std::strerror(code)};
+  };
+  const bool reads_file = !has_terminal && entry.input_file >= 0;
+  Ends input;
+  Ends output;
+  Ends error;
+  Ends link;
+  const bool has_streams = has_terminal || ((reads_file || input.make_pipe(true)) &&
+                                            output.make_pipe(false) && error.make_pipe(false));
+  if (!has_streams || !link.make_socket()) return failure();
+  static_assert(exec_link_file == 3);
+  const Spawn spawn{.arguments = std::move(arguments),
+                    .environment = std::vector<std::string>(),
+                    .files = {reads_file ? entry.input_file : input.for_child(), output.for_child(),
+                              error.for_child(), link.for_child()},
+                    .closes_other_files = true};
+  const pid_t child = spawn.start();
+  if (child < 0) return failure();
+  return ExecProcess{.supervisor = child,
+                     .link = link.ours.release(),
+                     .input = input.ours.release(),
+                     .output = output.ours.release(),
+                     .error = error.ours.release()};
 }
 
 Result<ExecProcess> connect_input(const std::string& run_directory, wire::WindowSize size) {

@@ -16,9 +16,6 @@ struct Tool {
   bool has_errors = false;                 // Its output includes stderr.
 };
 
-// Returns the list that execve takes. It points into `texts`.
-std::vector<char*> exec_pointers(const std::vector<std::string>& texts);
-
 // Returns false if the program failed. `output` is what it wrote, or says why it did not run.
 bool run_tool(const Tool& tool, std::string& output);
 

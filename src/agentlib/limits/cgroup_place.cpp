@@ -1,14 +1,16 @@
 #include "agentlib/limits/cgroup_place.hpp"
 
+#include <fcntl.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
-#include <cstdio>
 #include <filesystem>
 
+#include "base/files/owned_file.hpp"
+#include "base/files/spawn.hpp"
 #include "base/files/whole_file.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::agentlib {
 
@@ -17,25 +19,13 @@ namespace {
 // Limits of v1 above this mean "no limit": the kernel rounds the largest number to whole pages.
 constexpr std::int64_t no_memory_limit = std::int64_t{1} << 60;
 
-std::vector<std::string_view> split(std::string_view text, char separator) {
-  std::vector<std::string_view> parts;
-  while (!text.empty()) {
-    std::size_t end = std::min(text.find(separator), text.size());
-    if (end > 0) parts.push_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return parts;
-}
-
 // mountinfo writes a space in a path as "\040".
 std::string unescape(std::string_view path) {
   std::string plain;
   for (std::size_t i = 0; i < path.size(); ++i) {
-    int code = 0;
-    if (path[i] == '\\' && i + 3 < path.size() &&
-        std::from_chars(path.data() + i + 1, path.data() + i + 4, code, 8).ptr ==
-            path.data() + i + 4) {
-      plain += static_cast<char>(code);
+    const bool is_escape = path[i] == '\\' && i + 3 < path.size();
+    if (const auto code = is_escape ? to_number<int>(path.substr(i + 1, 3), 8) : std::nullopt) {
+      plain += static_cast<char>(*code);
       i += 3;
     } else {
       plain += path[i];
@@ -44,11 +34,9 @@ std::string unescape(std::string_view path) {
   return plain;
 }
 
+// Returns nothing for "max".
 std::optional<std::int64_t> number_in(std::string_view text) {
-  std::int64_t number = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc()) return std::nullopt;  // "max"
-  return number;
+  return take_number<std::int64_t>(text);
 }
 
 std::optional<std::int64_t> read_number(const std::string& directory, const char* file) {
@@ -69,7 +57,7 @@ void lower_cpus(CgroupLimits& limits, std::optional<std::int64_t> quota,
 void lower_by_group(CgroupLimits& limits, const CgroupMount& mount, const std::string& group) {
   if (mount.is_v2) {
     std::string text = read_file(group + "/cpu.max").value_or(std::string());
-    auto words = split(text, ' ');
+    auto words = split(text, " ", EmptyFields::drop);
     if (words.size() == 2) lower_cpus(limits, number_in(words[0]), number_in(words[1]));
     if (auto bytes = read_number(group, "memory.max")) lower(limits.mem_bytes, *bytes);
     return;
@@ -117,29 +105,37 @@ bool is_writable(const std::string& group) {
 
 // Asks systemd how it stops a service. Returns "" if there is no answer.
 std::string kill_mode_of(const std::string& unit, bool is_users) {
-  std::string command = "systemctl " + std::string(is_users ? "--user " : "") +
-                        "show --property=KillMode --value -- '" + unit + "' 2>/dev/null";
-  std::FILE* answer = ::popen(command.c_str(), "re");
-  if (answer == nullptr) return {};
-  char word[32] = {};
-  std::size_t size = std::fread(word, 1, sizeof word - 1, answer);
-  ::pclose(answer);
-  while (size > 0 && word[size - 1] == '\n') --size;
-  return std::string(word, size);
+  int ends[2];
+  if (::pipe2(ends, O_CLOEXEC) != 0) return {};
+  OwnedFile answer(ends[0]);
+  OwnedFile its_output(ends[1]);
+  Spawn systemctl{.arguments = {"systemctl", "show", "--property=KillMode", "--value", "--", unit},
+                  .searches_path = true,
+                  .files = {Spawn::inherited, its_output.get(), Spawn::null_output}};
+  if (is_users) systemctl.arguments.insert(systemctl.arguments.begin() + 1, "--user");
+  const pid_t child = systemctl.start();
+  if (child < 0) return {};
+  its_output.close();
+  constexpr std::size_t answer_size_max = 32;
+  std::string mode = read_rest(answer.get(), answer_size_max).value_or("");
+  answer.close();
+  reap_child(child);
+  while (mode.ends_with('\n')) mode.pop_back();
+  return mode;
 }
 
 }  // namespace
 
 bool CgroupMount::has(std::string_view option) const {
-  auto all = split(controllers, ',');
+  auto all = split(controllers, ",");
   return std::find(all.begin(), all.end(), option) != all.end();
 }
 
 std::vector<CgroupMount> parse_mounts(std::string_view mountinfo) {
   // "36 35 98:0 /root /mount/point rw,noatime shared:1 - cgroup cgroup rw,cpu,cpuacct"
   std::vector<CgroupMount> mounts;
-  for (std::string_view line : split(mountinfo, '\n')) {
-    auto words = split(line, ' ');
+  for (std::string_view line : split(mountinfo, "\n")) {
+    auto words = split(line, " ", EmptyFields::drop);
     auto dash = std::find(words.begin(), words.end(), "-");
     if (words.size() < 6 || words.end() - dash < 4) continue;
     if (dash[1] != "cgroup" && dash[1] != "cgroup2") continue;
@@ -156,13 +152,13 @@ std::vector<CgroupPlace> find_places(std::string_view mountinfo, std::string_vie
   for (CgroupMount& mount : parse_mounts(mountinfo)) {
     std::string directory = mount.directory;
     // A line is "4:cpu,cpuacct:/system.slice/a.service", or "0::/system.slice/a.service" for v2.
-    for (std::string_view line : split(own_groups, '\n')) {
+    for (std::string_view line : split(own_groups, "\n")) {
       std::size_t first = line.find(':');
       std::size_t second = first == line.npos ? line.npos : line.find(':', first + 1);
       if (second == line.npos) continue;
       std::string_view controllers = line.substr(first + 1, second - first - 1);
       if (mount.is_v2 ? !controllers.empty()
-                      : controllers.empty() || !mount.has(split(controllers, ',').front())) {
+                      : controllers.empty() || !mount.has(split(controllers, ",").front())) {
         continue;
       }
       std::string_view path = line.substr(second + 1);
@@ -221,7 +217,6 @@ std::string service_that_kills(const std::vector<CgroupPlace>& places,
     });
     if (is_outside) continue;
     std::string unit = std::filesystem::path(service).filename().string();
-    if (unit.find('\'') != unit.npos) continue;
     std::string mode = kill_mode_of(unit, service.find("/user@") != service.npos);
     if (mode != "process" && mode != "none") return unit;
   }

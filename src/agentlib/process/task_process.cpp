@@ -2,13 +2,12 @@
 
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include <charconv>
+#include <cerrno>
 #include <chrono>
 #include <cstring>
 #include <map>
@@ -23,9 +22,11 @@
 #include "api/model/agent_network.hpp"
 #include "api/model/stage_results.hpp"
 #include "base/files/owned_file.hpp"
+#include "base/files/spawn.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/text/hex.hpp"
 #include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 #include "base/text/signal_name.hpp"
 
 namespace cluster::agentlib {
@@ -63,16 +64,12 @@ void add_ports(const TaskSpec& spec, std::map<std::string, std::string>& environ
 Result<void> check_processors(const std::string& cpuset) {
   if (cpuset.empty()) return {};
   const auto count = static_cast<unsigned long>(::sysconf(_SC_NPROCESSORS_CONF));
-  const char* const end = cpuset.data() + cpuset.size();
-  for (const char* at = cpuset.data(); at < end; ++at) {  // Skips the '-' or ',' after a number.
-    unsigned long number = 0;
-    const auto [next, failure] = std::from_chars(at, end, number);
-    if (failure != std::errc{} || number >= count) {
+  for (const std::string_view field : split(cpuset, ",-")) {
+    if (to_number<unsigned long>(field).value_or(count) >= count) {
       return Error{Errc::invalid_argument, "cpuset is \"" + cpuset +
                                                "\", but the processors of this machine are 0 to " +
                                                std::to_string(count - 1)};
     }
-    at = next;
   }
   return {};
 }
@@ -236,31 +233,17 @@ int write_orders(const std::string& run_directory, const LaunchOrder& order) {
 Result<pid_t> spawn_supervisor(const std::string& supervisor, std::vector<std::string> arguments,
                                int file) {
   static_assert(secrets_file == 3 && requests_file == 3);
-  posix_spawn_file_actions_t files;
-  ::posix_spawn_file_actions_init(&files);
-  for (int standard = 0; standard < 3; ++standard) {
-    ::posix_spawn_file_actions_addopen(&files, standard, "/dev/null", O_RDWR, 0);
-  }
-  if (file >= 0) ::posix_spawn_file_actions_adddup2(&files, file, 3);
-  ::posix_spawn_file_actions_addclosefrom_np(&files, file >= 0 ? 4 : 3);
-  posix_spawnattr_t attributes;
-  ::posix_spawnattr_init(&attributes);
-  sigset_t all;
-  ::sigfillset(&all);
+  arguments.insert(arguments.begin(), supervisor);
   // All signals are blocked from its first instruction, so an early signal stays pending.
-  ::posix_spawnattr_setsigmask(&attributes, &all);
-  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
-  std::vector<char*> pointers{const_cast<char*>(supervisor.c_str())};
-  for (std::string& argument : arguments) pointers.push_back(argument.data());
-  pointers.push_back(nullptr);
-  char* environment[] = {nullptr};
-  pid_t pid = 0;
-  const int error =
-      ::posix_spawn(&pid, supervisor.c_str(), &files, &attributes, pointers.data(), environment);
-  ::posix_spawnattr_destroy(&attributes);
-  ::posix_spawn_file_actions_destroy(&files);
-  if (error == 0) return pid;
-  return Error{Errc::failed, "cannot start " + supervisor + ": " + std::strerror(error)};
+  Spawn spawn{.arguments = std::move(arguments),
+              .environment = std::vector<std::string>(),
+              .files = {Spawn::null_file, Spawn::null_file, Spawn::null_file},
+              .closes_other_files = true,
+              .signals = Spawn::Signals::blocked};
+  if (file >= 0) spawn.files.push_back(file);
+  if (const pid_t child = spawn.start(); child > 0) return child;
+  const int code = errno;
+  return Error{Errc::failed, "cannot start " + supervisor + ": " + std::strerror(code)};
 }
 
 Result<OwnedFile> hold_secrets(const SecretTexts& secrets) {

@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 
@@ -10,42 +9,16 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
-#include <sstream>
 
 #include "base/files/connect_filter.hpp"
+#include "base/files/spawn.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::agentlib {
 
 namespace {
 
 constexpr std::size_t errors_length_max = 1000;
-
-// Duplicates a descriptor to a number that no descriptor of the child has.
-OwnedFile duplicate_high(int file) { return OwnedFile(::fcntl(file, F_DUPFD_CLOEXEC, 10)); }
-
-struct SpawnSettings {
-  posix_spawn_file_actions_t files;
-  posix_spawnattr_t attributes;
-
-  SpawnSettings() {
-    ::posix_spawn_file_actions_init(&files);
-    ::posix_spawnattr_init(&attributes);
-    sigset_t none;
-    sigset_t all;
-    ::sigemptyset(&none);
-    ::sigfillset(&all);
-    ::posix_spawnattr_setsigmask(&attributes, &none);
-    ::posix_spawnattr_setsigdefault(&attributes, &all);
-    ::posix_spawnattr_setpgroup(&attributes, 0);
-    ::posix_spawnattr_setflags(
-        &attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP);
-  }
-  SpawnSettings(const SpawnSettings&) = delete;
-  ~SpawnSettings() {
-    ::posix_spawn_file_actions_destroy(&files);
-    ::posix_spawnattr_destroy(&attributes);
-  }
-};
 
 }  // namespace
 
@@ -61,12 +34,10 @@ std::map<std::string, std::string> tool_environment() {
 }
 
 std::string find_program(const std::string& program) {
-  const std::string path = tool_environment()["PATH"] + ":/usr/sbin:/sbin:";
-  for (std::size_t begin = 0; begin < path.size();) {
-    std::size_t end = path.find(':', begin);
-    std::string candidate = path.substr(begin, end - begin) + "/" + program;
+  const std::string path = tool_environment()["PATH"] + ":/usr/sbin:/sbin";
+  for (const std::string_view directory : split(path, ":")) {
+    std::string candidate = std::string(directory) + "/" + program;
     if (::access(candidate.c_str(), X_OK) == 0) return candidate;
-    begin = end + 1;
   }
   return {};
 }
@@ -78,38 +49,28 @@ Result<std::unique_ptr<Subprocess>> Subprocess::start(const SubprocessOptions& o
   OwnedFile output(pipe[0]);
   OwnedFile output_end(pipe[1]);
   OwnedFile errors(::memfd_create("errors", MFD_CLOEXEC));
-  OwnedFile empty(options.input < 0 ? ::open("/dev/null", O_RDONLY | O_CLOEXEC) : -1);
+  if (!errors) return system_error("start " + program, errno);
 
-  SpawnSettings settings;
-  std::vector<OwnedFile> sources;
-  for (int file : {options.input < 0 ? empty.get() : options.input, output_end.get(), errors.get(),
-                   options.socket}) {
-    if (file < 0) continue;
-    const int number = static_cast<int>(sources.size());
-    sources.push_back(duplicate_high(file));
-    if (!sources.back()) return system_error("start " + program, errno);
-    ::posix_spawn_file_actions_adddup2(&settings.files, sources.back().get(), number);
-  }
-  ::posix_spawn_file_actions_addclosefrom_np(&settings.files, static_cast<int>(sources.size()));
-
-  std::vector<char*> arguments;
-  for (const std::string& one : options.arguments)
-    arguments.push_back(const_cast<char*>(one.c_str()));
-  arguments.push_back(nullptr);
   auto variables = tool_environment();
   for (const auto& [name, value] : options.environment) variables[name] = value;
-  std::vector<std::string> texts;
-  for (const auto& [name, value] : variables) texts.push_back(name + "=" + value);
-  std::vector<char*> environment;
-  for (std::string& text : texts) environment.push_back(text.data());
-  environment.push_back(nullptr);
+  std::vector<std::string> environment;
+  for (const auto& [name, value] : variables) environment.push_back(name + "=" + value);
+  Spawn child{.arguments = options.arguments,
+              .searches_path = true,
+              .environment = std::move(environment),
+              .files = {options.input < 0 ? Spawn::null_input : options.input, output_end.get(),
+                        errors.get()},
+              .closes_other_files = true,
+              .signals = Spawn::Signals::reset,
+              .has_own_group = true};
+  if (options.socket >= 0) child.files.push_back(options.socket);
 
   pid_t pid = 0;
   int code = 0;
   const auto spawn = [&] {
-    code = ::posix_spawnp(&pid, program.c_str(), &settings.files, &settings.attributes,
-                          arguments.data(), environment.data());
-    return pid;
+    pid = child.start();
+    if (pid < 0) code = errno;
+    return std::max(pid, 0);
   };
   std::jthread filter;
   if (options.blocked_ranges.empty()) {
@@ -152,9 +113,7 @@ int Subprocess::reap() {
   std::lock_guard lock(mutex_);
   // Kills what it left in its group. Until it is reaped, nobody else has its number.
   if (waited == 0) ::kill(-pid, SIGKILL);
-  int status = 0;
-  // If the host reaps all children, the status is lost.
-  if (::waitpid(pid, &status, 0) != pid) status = -1;
+  const int status = reap_child(pid).value_or(-1);
   pid_ = 0;
   return status;
 }
@@ -166,8 +125,7 @@ Result<void> Subprocess::finish() {
 Result<void> Subprocess::finish(bool (*is_remark)(std::string_view line)) {
   const int status = reap();
   std::string errors;
-  std::istringstream lines(last_errors());
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& line : split<std::string>(last_errors(), "\n")) {
     if (!is_remark(line)) errors += (errors.empty() ? "" : "\n") + line;
   }
   if (status == 0 || (status < 0 && errors.empty())) return {};

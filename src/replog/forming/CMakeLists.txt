@@ -1,1 +1,1 @@
-cluster_layer(forming COLD LINK cluster_replog cluster_net cluster_base PRIVATE cluster_schema)
+cluster_layer(forming COLD LINK cluster_replog cluster_net cluster_base cluster_base_spawn PRIVATE cluster_schema)

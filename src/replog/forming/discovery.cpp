@@ -3,23 +3,19 @@
 #include <netdb.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <chrono>
 #include <cstring>
 #include <fstream>
 #include <iterator>
 
+#include "base/files/spawn.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/formation.hpp"
 #include "cluster/text.hpp"
-
-extern char** environ;
 
 namespace cluster {
 namespace {
@@ -34,10 +30,7 @@ Error not_understood(std::string what) { return Error{Errc::invalid_argument, st
 // Parses one address per line; `source` begins the error.
 Found parse_lines(const std::string& source, std::string_view text) {
   std::vector<Endpoint> endpoints;
-  while (!text.empty()) {
-    std::size_t end = std::min(text.find('\n'), text.size());
-    std::string_view line = text.substr(0, end);
-    text.remove_prefix(std::min(end + 1, text.size()));
+  for (std::string_view line : split(text, "\n")) {
     line = line.substr(0, line.find('#'));
     std::size_t first = line.find_first_not_of(" \t\r");
     if (first == std::string_view::npos) continue;
@@ -79,27 +72,12 @@ Found resolve(const std::string& name, std::uint16_t port) {
 
 // Starts the shell in its own process group, so that the whole group can be killed.
 Result<pid_t> start_shell(const std::string& line, int output) {
-  posix_spawn_file_actions_t files;
-  posix_spawnattr_t how;
-  ::posix_spawn_file_actions_init(&files);
-  ::posix_spawnattr_init(&how);
-  ::posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-  ::posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
-  sigset_t none;
-  ::sigemptyset(&none);
-  ::posix_spawnattr_setsigmask(&how, &none);
-  ::posix_spawnattr_setpgroup(&how, 0);
-  ::posix_spawnattr_setflags(&how, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETPGROUP);
-  std::string shell = "/bin/sh", option = "-c", command = line;
-  char* arguments[] = {shell.data(), option.data(), command.data(), nullptr};
-  pid_t process = 0;
-  int failure = ::posix_spawn(&process, "/bin/sh", &files, &how, arguments, environ);
-  ::posix_spawn_file_actions_destroy(&files);
-  ::posix_spawnattr_destroy(&how);
-  if (failure != 0) {
-    return Error{Errc::failed, "cannot start /bin/sh: " + std::string(std::strerror(failure))};
-  }
-  return process;
+  const Spawn shell{.arguments = {"/bin/sh", "-c", line},
+                    .files = {Spawn::null_input, output},
+                    .signals = Spawn::Signals::unblocked,
+                    .has_own_group = true};
+  if (const pid_t process = shell.start(); process > 0) return process;
+  return Error{Errc::failed, "cannot start /bin/sh: " + std::string(std::strerror(errno))};
 }
 
 // Reads until the other end is closed. Returns false if that takes too long or yields too much.
@@ -131,13 +109,9 @@ Found run(const std::string& line) {
   ::close(ends[0]);
   if (!process) return std::move(process).error();
   if (!is_whole) ::kill(-*process, SIGKILL);
-  int status = 0;
-  while (::waitpid(*process, &status, 0) < 0 && errno == EINTR) {
-  }
+  const int status = reap_child(*process).value_or(0);
   if (!is_whole) return Error{Errc::timed_out, "'" + line + "' takes too long or prints too much"};
-  if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
-    return Error{Errc::failed, "'" + line + "' failed"};
-  }
+  if (status != 0) return Error{Errc::failed, "'" + line + "' failed"};
   return parse_lines("'" + line + "'", text);
 }
 

@@ -3,6 +3,8 @@
 
 #include <sys/xattr.h>
 
+#include <cstdlib>
+
 #include "agentlib/limits/cgroup.hpp"
 #include "tests/unit/agentlib/support.hpp"
 
@@ -164,4 +166,22 @@ TEST_CASE("a service that would kill the tasks with the agent is named", "[agent
         "no-such-cluster-agent.service");
   place.directory = tree.at("user.slice/session-1.scope");
   CHECK(service_that_kills({place}, {}).empty());
+}
+
+TEST_CASE("a service whose KillMode spares the tasks is not named", "[agentlib][cgroup]") {
+  GroupTree tree;
+  tree.make("bin", {{"systemctl", R"(#!/bin/sh
+    case "$*" in
+      "show --property=KillMode --value -- a.service") echo process ;;
+      "--user show --property=KillMode --value -- b.service") echo none ;;
+      *) echo control-group ;;
+    esac)"}});
+  std::filesystem::permissions(tree.at("bin/systemctl"), std::filesystem::perms::owner_all);
+  const std::string path = std::getenv("PATH");
+  ::setenv("PATH", tree.at("bin").c_str(), 1);
+
+  CHECK(service_that_kills({tree.place_v2("system.slice/a.service")}, {}).empty());
+  CHECK(service_that_kills({tree.place_v2("user@1.service/b.service")}, {}).empty());
+  CHECK(service_that_kills({tree.place_v2("system.slice/b.service")}, {}) == "b.service");
+  ::setenv("PATH", path.c_str(), 1);
 }

@@ -1,1 +1,1 @@
-cluster_test(unit_base SOURCES *.cpp LINK cluster::base)
+cluster_test(unit_base SOURCES *.cpp LINK cluster::base cluster::base_spawn)
