@@ -83,6 +83,7 @@ cluster_header_dependency(archive archive.h DEBIAN libarchive-dev FEDORA libarch
 cluster_header_dependency(asio asio.hpp DEBIAN libasio-dev FEDORA asio-devel)
 cluster_header_dependency(curl curl/curl.h DEBIAN libcurl4-openssl-dev FEDORA libcurl-devel)
 cluster_header_dependency(json nlohmann/json.hpp DEBIAN nlohmann-json3-dev FEDORA json-devel)
+cluster_header_dependency(protozero protozero/pbf_reader.hpp DEBIAN libprotozero-dev FEDORA protozero-devel)
 cluster_header_dependency(tomlpp toml++/toml.h DEBIAN libtomlplusplus-dev FEDORA tomlplusplus-devel)
 cluster_plain_dependency(lmdb lmdb.h DEBIAN liblmdb-dev FEDORA lmdb-devel)
 cluster_plain_dependency(zstd zstd.h DEBIAN libzstd-dev FEDORA libzstd-devel)

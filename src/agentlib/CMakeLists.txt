@@ -5,7 +5,7 @@ add_subdirectory(volumes)
 cluster_layer(agentlib COLD SOURCES complete_agent.cpp
               LINK cluster_agent_images cluster_agent_network cluster_agent_volumes)
 cluster_layer(agent_core COLD LINK cluster_runtime cluster_wire cluster_net_web cluster_admin cluster_base_files cluster_outputs
-              cluster_http_client PRIVATE cluster_schema NEEDS archive lmdb fmt seccomp yaml
+              cluster_http_client PRIVATE cluster_schema NEEDS archive lmdb fmt protozero seccomp yaml
               ALSO src/formats/agent_directory)
 file(RELATIVE_PATH libexec_from_lib ${CMAKE_INSTALL_FULL_LIBDIR} ${CMAKE_INSTALL_FULL_LIBEXECDIR})
 target_compile_definitions(cluster_agent_core PRIVATE CLUSTER_LIBEXEC_FROM_LIB="${libexec_from_lib}/cluster"

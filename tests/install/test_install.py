@@ -19,7 +19,7 @@ from providers import check_providers
 from tutorial_pages import follow
 
 BUILD, SOURCE, CXX = sys.argv[1:4]
-THIRD_PARTY = re.compile(r"\b(asio|kj|capnp|fmt|nlohmann|CLI|toml)::|\bMDB_|\bSSL_|\bEVP_")
+THIRD_PARTY = re.compile(r"\b(asio|kj|capnp|fmt|nlohmann|CLI|toml|protozero)::|\bMDB_|\bSSL_|\bEVP_")
 # Names that a program may use: a type of include/cluster, or a function directly in the namespace.
 OURS = re.compile(r"^cluster::([A-Z]\w*(::|$)|[a-z_]\w*[(<])")
 

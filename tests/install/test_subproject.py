@@ -20,7 +20,7 @@ SOURCE, CXX = sys.argv[2:4]
 # CMake does not search for what has a value already.
 NOT_FOR_THE_LOG = [*(f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in ("Protobuf", "CLI11", "fmt")),
                    *(f"-DCLUSTER_{name}_INCLUDE=OFF" for name in ("CURL", "JSON", "TOMLPP", "CCTZ", "RE2", "YAML", "LLHTTP",
-                                                                 "ARCHIVE", "SECCOMP"))]
+                                                                 "ARCHIVE", "SECCOMP", "PROTOZERO"))]
 NOTHING = [*NOT_FOR_THE_LOG, "-DCMAKE_DISABLE_FIND_PACKAGE_OpenSSL=ON", "-DCLUSTER_CAPNP=OFF",
            *(f"-DCLUSTER_{name}_INCLUDE=OFF" for name in ("ASIO", "LMDB", "ZSTD"))]
 ADD = f'add_subdirectory("{SOURCE}" cluster)'

@@ -1,1 +1,1 @@
-cluster_layer(v1client COLD LINK cluster::zookeeper cluster::http cluster::net Threads::Threads)
+cluster_layer(v1client COLD LINK cluster::zookeeper cluster::http cluster::net Threads::Threads NEEDS protozero)

@@ -2,73 +2,32 @@
 
 #include <bit>
 
+#include "base/bytes/protozero.hpp"
 #include "base/random.hpp"
 
 namespace cluster::v1client {
 
-namespace {
-
-// The wire types of protobuf. Groups (3 and 4) are not used by Mesos.
-enum WireType : std::uint32_t { varint = 0, fixed64 = 1, sized = 2, fixed32 = 5 };
-
-std::uint64_t little_endian(std::string_view bytes) {
-  std::uint64_t value = 0;
-  for (std::size_t i = bytes.size(); i-- > 0;) {
-    value = value << 8 | static_cast<unsigned char>(bytes[i]);
+std::optional<Field> MessageReader::next() try {
+  using enum protozero::pbf_wire_type;
+  protozero::pbf_reader reader(rest_.data(), rest_.size());
+  if (!reader.next()) return {};
+  Field field{.number = reader.tag()};
+  switch (reader.wire_type()) {
+    case varint: field.value = reader.get_uint64(); break;
+    case fixed64: field.value = reader.get_fixed64(); break;
+    case fixed32: field.value = reader.get_fixed32(); break;
+    default: {
+      const auto bytes = reader.get_view();
+      field.bytes = {bytes.data(), bytes.size()};
+    }
   }
-  return value;
-}
-
-}  // namespace
-
-std::optional<std::uint64_t> MessageReader::read_number() {
-  std::uint64_t value = 0;
-  for (std::uint32_t shift = 0; shift < 64 && !rest_.empty(); shift += 7) {
-    const auto byte = static_cast<unsigned char>(rest_.front());
-    rest_.remove_prefix(1);
-    value |= std::uint64_t{byte & 0x7fu} << shift;
-    if (byte < 0x80) return value;
-  }
-  return {};
-}
-
-std::optional<Field> MessageReader::fail() {
+  field.encoded = rest_.substr(0, rest_.size() - reader.length());
+  rest_.remove_prefix(field.encoded.size());
+  return field;
+} catch (const protozero::exception&) {
   is_malformed_ = true;
   rest_ = {};
   return {};
-}
-
-std::optional<Field> MessageReader::next() {
-  if (rest_.empty()) return {};
-  const std::string_view begin = rest_;
-  const auto tag = read_number();
-  if (!tag || *tag >> 3 == 0 || *tag >> 3 > 0x1fffffff) return fail();
-  Field field{.number = static_cast<std::uint32_t>(*tag >> 3)};
-  std::uint64_t size = 0;
-  switch (*tag & 7) {
-    case varint: {
-      const auto value = read_number();
-      if (!value) return fail();
-      field.value = *value;
-      break;
-    }
-    case sized: {
-      const auto value = read_number();
-      if (!value) return fail();
-      size = *value;
-      break;
-    }
-    case fixed64: size = 8; break;
-    case fixed32: size = 4; break;
-    default: return fail();
-  }
-  if (size > rest_.size()) return fail();
-  const std::string_view bytes = rest_.substr(0, size);
-  rest_.remove_prefix(size);
-  if ((*tag & 7) == sized) field.bytes = bytes;
-  if ((*tag & 7) == fixed64 || (*tag & 7) == fixed32) field.value = little_endian(bytes);
-  field.encoded = begin.substr(0, begin.size() - rest_.size());
-  return field;
 }
 
 std::optional<std::uint64_t> find_number(std::string_view message, std::uint32_t number) {
@@ -116,31 +75,18 @@ std::string without(std::string_view message, std::uint32_t number) {
   return rest;
 }
 
-void MessageWriter::append(std::uint64_t value) {
-  while (value >= 0x80) {
-    message_.push_back(static_cast<char>((value & 0x7f) | 0x80));
-    value >>= 7;
-  }
-  message_.push_back(static_cast<char>(value));
-}
-
 MessageWriter& MessageWriter::number(std::uint32_t field, std::uint64_t value) {
-  append(std::uint64_t{field} << 3 | varint);
-  append(value);
+  protozero::pbf_writer(message_).add_uint64(field, value);
   return *this;
 }
 
 MessageWriter& MessageWriter::real(std::uint32_t field, double value) {
-  append(std::uint64_t{field} << 3 | fixed64);
-  const auto bits = std::bit_cast<std::uint64_t>(value);
-  for (int shift = 0; shift < 64; shift += 8) message_.push_back(static_cast<char>(bits >> shift));
+  protozero::pbf_writer(message_).add_double(field, value);
   return *this;
 }
 
 MessageWriter& MessageWriter::bytes(std::uint32_t field, std::string_view value) {
-  append(std::uint64_t{field} << 3 | sized);
-  append(value.size());
-  message_ += value;
+  protozero::pbf_writer(message_).add_bytes(field, value.data(), value.size());
   return *this;
 }
 

@@ -1,5 +1,5 @@
 // Reads and writes protobuf messages field by field. The client looks into a few messages only; all
-// others pass through it as bytes, so it needs no generated classes and no protobuf library.
+// others pass through it as bytes, so it needs no generated classes and no libprotobuf.
 #pragma once
 
 #include <cstdint>
@@ -28,9 +28,6 @@ class MessageReader {
   bool is_malformed() const { return is_malformed_; }
 
  private:
-  std::optional<std::uint64_t> read_number();
-  std::optional<Field> fail();
-
   std::string_view rest_;
   bool is_malformed_ = false;
 };
@@ -62,8 +59,6 @@ class MessageWriter {
   std::string take() { return std::move(message_); }
 
  private:
-  void append(std::uint64_t value);
-
   std::string message_;
 };
 

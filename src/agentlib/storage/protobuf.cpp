@@ -1,46 +1,14 @@
 #include "agentlib/storage/protobuf.hpp"
 
-#include <optional>
 #include <utility>
+
+#include "base/bytes/protozero.hpp"
 
 namespace cluster::agentlib {
 
-namespace {
-
-// The low three bits of a field's tag.
-enum class WireType : std::uint8_t { varint = 0, fixed64 = 1, delimited = 2, fixed32 = 5 };
-
-std::uint64_t tag_of(int field, WireType type) {
-  return static_cast<std::uint64_t>(field) << 3 | static_cast<std::uint64_t>(type);
-}
-
-std::optional<std::uint64_t> take_varint(std::string_view& rest) {
-  std::uint64_t value = 0;
-  for (int shift = 0; shift < 64 && !rest.empty(); shift += 7) {
-    const auto byte = static_cast<unsigned char>(rest.front());
-    rest.remove_prefix(1);
-    value |= std::uint64_t{byte & 0x7fu} << shift;
-    if (byte < 0x80) return value;
-  }
-  return std::nullopt;
-}
-
-// Returns how many bytes the value has that follows a tag of another type than `varint`.
-std::optional<std::uint64_t> take_value_size(WireType type, std::string_view& rest) {
-  switch (type) {
-    case WireType::fixed64: return 8;
-    case WireType::fixed32: return 4;
-    case WireType::delimited: return take_varint(rest);
-    default: return std::nullopt;
-  }
-}
-
-}  // namespace
-
 ProtoWriter& ProtoWriter::number(int field, std::uint64_t value) {
-  if (value == 0) return *this;
-  put_varint(tag_of(field, WireType::varint));
-  put_varint(value);
+  if (value != 0)
+    protozero::pbf_writer(bytes_).add_uint64(static_cast<protozero::pbf_tag_type>(field), value);
   return *this;
 }
 
@@ -63,38 +31,27 @@ ProtoWriter& ProtoWriter::message(int field, const ProtoWriter& value) {
 }
 
 ProtoWriter& ProtoWriter::delimited(int field, std::string_view value) {
-  put_varint(tag_of(field, WireType::delimited));
-  put_varint(value.size());
-  bytes_.append(value);
+  protozero::pbf_writer(bytes_).add_bytes(static_cast<protozero::pbf_tag_type>(field), value.data(),
+                                          value.size());
   return *this;
 }
 
-void ProtoWriter::put_varint(std::uint64_t value) {
-  for (; value >= 0x80; value >>= 7) bytes_.push_back(static_cast<char>(value | 0x80));
-  bytes_.push_back(static_cast<char>(value));
-}
-
-Result<ProtoMessage> ProtoMessage::parse(std::string_view bytes) {
-  const auto damaged = [] { return Error{Errc::protocol, "a message is damaged"}; };
+Result<ProtoMessage> ProtoMessage::parse(std::string_view bytes) try {
   ProtoMessage message;
-  while (!bytes.empty()) {
-    const auto tag = take_varint(bytes);
-    if (!tag || *tag >> 3 == 0) return damaged();
-    const auto type = static_cast<WireType>(*tag & 7);
-    if (type == WireType::varint) {
-      const auto value = take_varint(bytes);
-      if (!value) return damaged();
-      message.fields_.push_back({.id = *tag >> 3, .is_number = true, .number = *value});
-      continue;
+  for (protozero::pbf_reader reader(bytes.data(), bytes.size()); reader.next();) {
+    const std::uint64_t id = reader.tag();
+    if (reader.has_wire_type(protozero::pbf_wire_type::varint)) {
+      message.fields_.push_back({.id = id, .is_number = true, .number = reader.get_uint64()});
+    } else if (reader.has_wire_type(protozero::pbf_wire_type::length_delimited)) {
+      const auto text = reader.get_view();
+      message.fields_.push_back({.id = id, .text = {text.data(), text.size()}});
+    } else {
+      reader.skip();
     }
-    const auto size = take_value_size(type, bytes);
-    if (!size || *size > bytes.size()) return damaged();
-    if (type == WireType::delimited) {
-      message.fields_.push_back({.id = *tag >> 3, .text = bytes.substr(0, *size)});
-    }
-    bytes.remove_prefix(*size);
   }
   return message;
+} catch (const protozero::exception&) {
+  return Error{Errc::protocol, "a message is damaged"};
 }
 
 std::uint64_t ProtoMessage::number(int field) const {

@@ -1,5 +1,5 @@
-// The wire format of Protocol Buffers, as far as the messages of CSI need it. The agent does not
-// link that library, because a build without the APIs of other systems does not have it.
+// Writes and reads the messages of CSI field by field. The agent does not link libprotobuf, because
+// a build without the APIs of other systems does not have it.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +27,6 @@ class ProtoWriter {
 
  private:
   ProtoWriter& delimited(int field, std::string_view value);
-  void put_varint(std::uint64_t value);
 
   std::string bytes_;
 };

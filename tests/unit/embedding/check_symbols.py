@@ -4,7 +4,7 @@ import subprocess
 import sys
 
 # In a mangled name, an identifier follows its length. Ours are cluster_asio, fmt::cluster_private and so on.
-SHARED = re.compile(r"^(asio|llhttp)_|^_Z[A-Z]*\d+asio_|NK?(4asio|8nlohmann|4toml|3CLI|3fmt(?!15cluster_private))\d")
+SHARED = re.compile(r"^(asio|llhttp)_|^_Z[A-Z]*\d+asio_|NK?(4asio|8nlohmann|4toml|9protozero|3CLI|3fmt(?!15cluster_private))\d")
 
 
 def symbols_of(library: str) -> list[str]:
