@@ -1,5 +1,7 @@
 #include "cluster/text.hpp"
 
+#include <iconv.h>
+
 #include <algorithm>
 #include <array>
 #include <cstdint>
@@ -12,26 +14,6 @@ namespace {
 
 constexpr std::string_view utf8_mark = "\xef\xbb\xbf";
 
-bool is_high_half(std::uint32_t unit) { return unit >= 0xd800 && unit < 0xdc00; }
-bool is_low_half(std::uint32_t unit) { return unit >= 0xdc00 && unit < 0xe000; }
-
-void append_utf8(std::string& text, std::uint32_t character) {
-  const auto add = [&text](std::uint32_t byte) { text += static_cast<char>(byte); };
-  const auto add_tail = [&](int shift) { add(0x80 | (character >> shift & 0x3f)); };
-  if (character < 0x80) return add(character);
-  if (character < 0x800) {
-    add(0xc0 | character >> 6);
-  } else if (character < 0x10000) {
-    add(0xe0 | character >> 12);
-    add_tail(6);
-  } else {
-    add(0xf0 | character >> 18);
-    add_tail(12);
-    add_tail(6);
-  }
-  add_tail(0);
-}
-
 // Returns an error at the place after `before`, as in "3:17: ". Columns count characters.
 Error error_after(std::string_view before, const std::string& what) {
   const auto line = 1 + std::count(before.begin(), before.end(), '\n');
@@ -43,28 +25,23 @@ Error error_after(std::string_view before, const std::string& what) {
           std::to_string(line) + ":" + std::to_string(column) + ": " + what};
 }
 
-Result<std::string> decode_utf16(std::string_view bytes, bool is_big_endian) {
-  const auto unit_at = [&](std::size_t i) {
-    const auto first = static_cast<unsigned char>(bytes[i]);
-    const auto second = static_cast<unsigned char>(bytes[i + 1]);
-    return std::uint32_t{is_big_endian ? first : second} << 8 | (is_big_endian ? second : first);
-  };
-  std::string text;
-  text.reserve(bytes.size() / 2);
-  for (std::size_t i = 0; i < bytes.size(); i += 2) {
-    if (i + 1 == bytes.size()) {
-      return error_after(text, "the UTF-16 file ends within a character; save it again as UTF-8");
-    }
-    std::uint32_t character = unit_at(i);
-    if (is_high_half(character) && i + 3 < bytes.size() && is_low_half(unit_at(i + 2))) {
-      character = 0x10000 + ((character & 0x3ff) << 10 | (unit_at(i + 2) & 0x3ff));
-      i += 2;
-    } else if (is_high_half(character) || is_low_half(character)) {
-      return error_after(text, "half a character in a UTF-16 file; save it again as UTF-8");
-    }
-    append_utf8(text, character);
+Result<std::string> decode_utf16(std::string bytes, bool is_big_endian) {
+  const iconv_t converter = ::iconv_open("UTF-8", is_big_endian ? "UTF-16BE" : "UTF-16LE");
+  if (reinterpret_cast<std::intptr_t>(converter) == -1) {
+    return error_after("", "iconv cannot read UTF-16 on this machine; save the file as UTF-8");
   }
-  return text;
+  std::string text(bytes.size() / 2 * 3, '\0');  // Two bytes become at most three.
+  char* from = bytes.data();
+  char* to = text.data();
+  std::size_t unread = bytes.size();
+  std::size_t room = text.size();
+  ::iconv(converter, &from, &unread, &to, &room);  // It stops before the first damaged character.
+  ::iconv_close(converter);
+  text.resize(text.size() - room);
+  if (unread == 0) return text;
+  return error_after(text, unread == 1
+                               ? "the UTF-16 file ends within a character; save it again as UTF-8"
+                               : "half a character in a UTF-16 file; save it again as UTF-8");
 }
 
 // Returns true if `bytes` are UTF-16 with the high byte first, and nothing if they are not UTF-16.
@@ -114,7 +91,7 @@ namespace {
 
 Result<std::string> decode_characters(std::string bytes) {
   if (const auto is_big_endian = utf16_byte_order(bytes)) {
-    auto text = decode_utf16(bytes, *is_big_endian);
+    auto text = decode_utf16(std::move(bytes), *is_big_endian);
     if (text && text->starts_with(utf8_mark)) text->erase(0, utf8_mark.size());
     return text;
   }

@@ -37,6 +37,7 @@ TEST_CASE("a text is the same in every encoding that marks itself", "[base][text
     CHECK(*decode_text(utf16(u"\ufeff" + text, is_big_endian)) == expected);
     CHECK(*decode_text(utf16(text, is_big_endian)) == expected);
   }
+  CHECK(*decode_text(utf16(u"\ufeff\u20ac\uffff", false)) == "\u20ac\uffff");
   CHECK(*decode_text("a\rb\r") == "a\nb\n");
   CHECK(*decode_text("a\r\nb\r\n") == "a\r\nb\r\n");
   CHECK(decode_text("")->empty());
@@ -57,6 +58,9 @@ TEST_CASE("a damaged UTF-16 file is refused", "[base][text_encoding]") {
         std::string::npos);
   CHECK(refusal_of(utf16(u"\ufeffa\n\xd83d", false)).starts_with("2:1: half a character"));
   CHECK(refusal_of(utf16(u"\ufeff\xde00\xd83d", true)).starts_with("1:"));
+  CHECK(refusal_of(utf16(u"a\n\u20acb", true) + "c").starts_with("2:3: the UTF-16 file ends"));
+  CHECK(refusal_of(utf16(u"ab\xd83d", false) + "c").starts_with("1:3: half a character"));
+  CHECK(refusal_of(utf16(u"ab\xd83dxy", false)).starts_with("1:3: half a character"));
 }
 
 TEST_CASE("valid UTF-8 has no overlong forms and no surrogates", "[base][text_encoding]") {
