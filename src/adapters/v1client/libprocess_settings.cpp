@@ -7,10 +7,11 @@
 #include <unistd.h>
 
 #include <array>
-#include <charconv>
 #include <cstdlib>
 #include <string>
 #include <string_view>
+
+#include "base/text/parse.hpp"
 
 namespace cluster::v1client {
 
@@ -23,9 +24,8 @@ std::string value_of(const Environment& variable, const char* name) {
 
 Result<std::uint16_t> read_port(const Environment& variable, const char* name) {
   const std::string text = value_of(variable, name);
-  std::uint16_t port = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), port);
-  if (text.empty() || (error == std::errc() && end == text.data() + text.size())) return port;
+  if (text.empty()) return std::uint16_t{0};
+  if (const auto port = to_number<std::uint16_t>(text)) return *port;
   return Error{Errc::invalid_argument,
                std::string(name) + " is '" + text + "', which is no port from 1 to 65535"};
 }

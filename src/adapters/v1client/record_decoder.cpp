@@ -1,8 +1,9 @@
 #include "adapters/v1client/record_decoder.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
+
+#include "base/text/parse.hpp"
 
 namespace cluster::v1client {
 
@@ -12,11 +13,6 @@ constexpr std::uint64_t record_size_max = std::uint64_t{1} << 30;
 
 Error malformed(std::string what) {
   return Error{Errc::protocol, "the server's response is not valid HTTP: " + std::move(what)};
-}
-
-bool parse(std::string_view text, std::uint64_t& value) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return !text.empty() && error == std::errc() && end == text.data() + text.size();
 }
 
 }  // namespace
@@ -29,7 +25,9 @@ Result<void> RecordDecoder::push(std::string_view data, std::vector<std::string>
       if (size_text_.size() > 20) return malformed("the size of a record is not a number");
       if (end == std::string_view::npos) return {};
       data.remove_prefix(end + 1);
-      if (!parse(size_text_, left_)) return malformed("the size of a record is not a number");
+      const auto size = to_number<std::uint64_t>(size_text_);
+      if (!size) return malformed("the size of a record is not a number");
+      left_ = *size;
       if (left_ > record_size_max) return malformed("a record is larger than 1 GiB");
       size_text_.clear();
       if (left_ == 0) records.emplace_back();

@@ -6,7 +6,6 @@
 
 #include <array>
 #include <cerrno>
-#include <charconv>
 #include <cstdio>
 #include <filesystem>
 
@@ -16,6 +15,7 @@
 #include "base/files/owned_file.hpp"
 #include "base/files/volume_names.hpp"
 #include "base/files/whole_file.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::agentlib {
 namespace {
@@ -35,7 +35,8 @@ std::string encode_arrival_note(ArrivalNote note) {
 
 std::optional<ArrivalNote> decode_arrival_note(std::string_view text) {
   ArrivalNote note;
-  std::from_chars(text.data(), text.data() + text.size(), note.move);
+  std::string_view rest = text;
+  note.move = take_number<std::uint64_t>(rest).value_or(0);
   for (std::size_t i = 0; i < arrival_words.size(); ++i) {
     note.state = static_cast<ArrivalNote::State>(i);
     if (encode_arrival_note(note) == text) return note;
