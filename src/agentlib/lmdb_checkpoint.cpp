@@ -8,7 +8,6 @@
 
 #include <atomic>
 #include <cerrno>
-#include <charconv>
 #include <cstring>
 #include <filesystem>
 #include <type_traits>
@@ -17,6 +16,7 @@
 #include "agentlib/checkpoint_damage.hpp"
 #include "base/bytes/crc32c.hpp"
 #include "base/files/checkpoint_names.hpp"
+#include "base/text/parse.hpp"
 #include "runtime/file_lock.hpp"
 
 namespace cluster::agentlib {
@@ -146,9 +146,9 @@ std::optional<Identity> decode_identity(std::string_view value) {
   Identity identity{.agent = AgentId(std::string(body.substr(0, space))),
                     .cluster = ClusterUid(header.cluster)};
   if (!identity.agent || space == std::string_view::npos) return std::nullopt;
-  const std::string_view term = body.substr(space + 1);
-  const auto [end, error] = std::from_chars(term.data(), term.data() + term.size(), identity.term);
-  if (error != std::errc() || end != term.data() + term.size()) return std::nullopt;
+  const auto term = to_number<std::uint64_t>(body.substr(space + 1));
+  if (!term) return std::nullopt;
+  identity.term = *term;
   return identity;
 }
 

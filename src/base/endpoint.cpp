@@ -1,7 +1,8 @@
 #include "cluster/text.hpp"
 
 #include <algorithm>
-#include <charconv>
+
+#include "base/text/parse.hpp"
 
 namespace cluster {
 namespace {
@@ -32,7 +33,7 @@ struct HostAndPort {
   std::string_view port;
 };
 
-Result<HostAndPort> split(std::string_view text) {
+Result<HostAndPort> host_and_port(std::string_view text) {
   auto wrong = [](const char* what) { return Error{Errc::invalid_argument, what}; };
   if (text.empty()) return wrong("it is empty");
   if (text.find("://") != std::string_view::npos) return wrong("it begins with a protocol");
@@ -65,7 +66,7 @@ Result<Endpoint> parse_endpoint(std::string_view text) {
     return Error{Errc::invalid_argument, "'" + std::string(text) + "' is no address: " +
                                              std::string(what) + "; write HOST:PORT"};
   };
-  auto parts = split(text);
+  auto parts = host_and_port(text);
   if (!parts) return wrong(parts.error().context);
   const auto [host, port] = *parts;
   if (host.empty()) return wrong("the host is missing");
@@ -74,21 +75,17 @@ Result<Endpoint> parse_endpoint(std::string_view text) {
   if (port.empty()) {
     return wrong("the port is missing; a port is a number from 0 to 65535");
   }
-  std::uint16_t number = 0;
-  auto [end, failure] = std::from_chars(port.data(), port.data() + port.size(), number);
-  if (failure != std::errc{} || end != port.data() + port.size())
-    return wrong("a port is a number from 0 to 65535");
-  return Endpoint{.host = std::string(host), .port = number};
+  const auto number = to_number<std::uint16_t>(port);
+  if (!number) return wrong("a port is a number from 0 to 65535");
+  return Endpoint{.host = std::string(host), .port = *number};
 }
 
 Result<std::vector<Endpoint>> parse_endpoints(std::string_view text) {
   std::vector<Endpoint> endpoints;
-  for (std::size_t at = 0; at <= text.size();) {
-    auto comma = std::min(text.find(',', at), text.size());
-    auto endpoint = parse_endpoint(text.substr(at, comma - at));
+  for (const std::string_view one : split(text, ",")) {
+    auto endpoint = parse_endpoint(one);
     if (!endpoint) return std::move(endpoint).error();
     endpoints.push_back(*std::move(endpoint));
-    at = comma + 1;
   }
   return endpoints;
 }

@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "base/bytes/crc32c.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster {
@@ -33,11 +34,6 @@ std::string_view next_field(std::string_view& text) {
   std::string_view field = text.substr(0, end);
   text = end == std::string_view::npos ? std::string_view{} : text.substr(end + 1);
   return field;
-}
-
-bool parse_hex(std::string_view text, std::uint64_t& number) {
-  auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), number, 16);
-  return failure == std::errc{} && end == text.data() + text.size() && number != 0;
 }
 
 // Indexed by the number of the `LogContent`.
@@ -85,11 +81,14 @@ Result<JoinToken> parse_join_token(std::string_view text) {
     return bad_token("its checksum does not match; copy it whole");
   }
   text = text.substr(0, last);
-  std::uint64_t cluster = 0;
-  std::uint64_t id = 0;
+  const auto next_number = [&] {
+    return to_number<std::uint64_t>(next_field(text), 16).value_or(0);
+  };
+  const std::uint64_t cluster = next_number();
+  const std::uint64_t id = next_number();
   JoinToken token;
-  if (!parse_hex(next_field(text), cluster) || !parse_hex(next_field(text), id) ||
-      !parse_hex(next_field(text), token.secret)) {
+  token.secret = next_number();
+  if (cluster == 0 || id == 0 || token.secret == 0) {
     return bad_token("a number in it is not one");
   }
   token.cluster = ClusterUid(cluster);

@@ -1,18 +1,14 @@
 #include "sim/log_checker.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/bytes/crc32c.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::sim {
 namespace {
 
-std::uint64_t number_at(ByteView text) {
-  std::uint64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
-}
+std::uint64_t number_at(ByteView text) { return take_number<std::uint64_t>(text).value_or(0); }
 
 // A leader's first entry contains its ballot: "round.member".
 std::uint64_t term_of_lead(ByteView data) {

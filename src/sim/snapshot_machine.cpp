@@ -1,11 +1,11 @@
 #include "sim/snapshot_machine.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "base/bytes/crc32c.hpp"
 #include "base/check.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::sim {
 namespace {
@@ -162,10 +162,10 @@ Result<void> SumMachine::restore(SnapshotReader& reader) {
 
 void SumMachine::become(const std::string& text) {
   coverage_.count("a state was restored");
-  std::uint64_t last = 0;
-  auto read = std::from_chars(text.data(), text.data() + text.size(), last);
-  std::from_chars(read.ptr + 1, text.data() + text.size(), sum_);
-  last_ = Position(last);
+  std::string_view numbers = text;
+  last_ = Position(take_number<std::uint64_t>(numbers).value_or(0));
+  numbers = numbers.substr(1);
+  sum_ = take_number<std::uint64_t>(numbers).value_or(0);
   checker_.on_restored(member_, last_, sum_);
   if (!other_) return;
   Reader rest(text.substr(text.find('\n') + 1));

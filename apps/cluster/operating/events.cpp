@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <csignal>
 #include <cstdio>
 #include <cstring>
@@ -16,6 +15,7 @@
 #include "cli.hpp"
 #include "client.hpp"
 #include "cluster/client/listings.hpp"
+#include "cluster/text.hpp"
 #include "json.hpp"
 #include "listing.hpp"
 #include "text.hpp"
@@ -139,9 +139,9 @@ std::vector<RecordedEvent> new_occurrences(const std::vector<RecordedEvent>& row
   for (const RecordedEvent& row : rows) {
     RecordedEvent one = row;
     one.count = 1;
-    std::uint64_t position = 0;  // That of the first occurrence begins the id.
-    std::from_chars(row.id.data(), row.id.data() + row.id.size(), position);
-    if (row.count == 1 || position > after) found.push_back(one);
+    // The position of the first occurrence begins the id.
+    const auto position = parse_whole_number(row.id.substr(0, row.id.find('.')), 0, UINT64_MAX);
+    if (row.count == 1 || (position && *position > after)) found.push_back(one);
     if (row.count == 1) continue;
     one.at = row.last_at;
     one.task = row.last_task;

@@ -2,7 +2,6 @@
 // with its tasks, and checks them after each step. A seed determines each history.
 #include <fmt/format.h>
 
-#include <charconv>
 #include <cstdio>
 #include <limits>
 #include <memory>
@@ -12,6 +11,7 @@
 #include <vector>
 
 #include "base/random.hpp"
+#include "base/text/parse.hpp"
 #include "cli.hpp"
 #include "daemon_log.hpp"
 #include "history_file.hpp"
@@ -33,15 +33,10 @@ struct SimOptions {
 
 // Parses "7" or "1..200", which includes both ends.
 std::optional<std::pair<std::uint64_t, std::uint64_t>> parse_seeds(std::string_view text) {
-  auto number = [](std::string_view part) -> std::optional<std::uint64_t> {
-    std::uint64_t value = 0;
-    auto [end, failure] = std::from_chars(part.data(), part.data() + part.size(), value);
-    if (failure != std::errc{} || end != part.data() + part.size()) return std::nullopt;
-    return value;
-  };
   auto dots = text.find("..");
-  auto first = number(text.substr(0, dots));
-  auto last = dots == std::string_view::npos ? first : number(text.substr(dots + 2));
+  auto first = to_number<std::uint64_t>(text.substr(0, dots));
+  auto last =
+      dots == std::string_view::npos ? first : to_number<std::uint64_t>(text.substr(dots + 2));
   if (!first || !last || *first > *last) return std::nullopt;
   return std::pair(*first, *last);
 }

@@ -3,12 +3,12 @@
 #include <linux/capability.h>
 
 #include <algorithm>
-#include <charconv>
 #include <string_view>
 
 #include "base/files/whole_file.hpp"
 #include "base/task/capability_names.hpp"
 #include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::agentlib {
 
@@ -49,11 +49,9 @@ std::uint64_t own_capabilities() {
   const std::string status = read_file("/proc/self/status").value_or(std::string());
   constexpr std::string_view name = "\nCapPrm:\t";
   const std::size_t at = status.find(name);
-  std::uint64_t own = 0;
-  if (at != status.npos) {
-    std::from_chars(status.data() + at + name.size(), status.data() + status.size(), own, 16);
-  }
-  return own;
+  if (at == status.npos) return 0;
+  std::string_view rest = std::string_view(status).substr(at + name.size());
+  return take_number<std::uint64_t>(rest, 16).value_or(0);
 }
 
 }  // namespace cluster::agentlib

@@ -9,6 +9,7 @@
 
 #include "base/files/owned_file.hpp"
 #include "base/files/whole_file.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::agentlib {
 
@@ -43,29 +44,15 @@ int change(const std::string& file, std::string_view from, std::string_view to) 
   return error;
 }
 
-// Returns the words of a line "ADDRESS NAME...", without a comment.
-std::vector<std::string> words_of(std::string_view line) {
-  constexpr std::string_view spaces = " \t\r";
-  line = line.substr(0, line.find('#'));
-  std::vector<std::string> words;
-  while (!line.empty()) {
-    line.remove_prefix(std::min(line.find_first_not_of(spaces), line.size()));
-    const std::size_t end = std::min(line.find_first_of(spaces), line.size());
-    if (end > 0) words.emplace_back(line.substr(0, end));
-    line.remove_prefix(end);
-  }
-  return words;
-}
-
 }  // namespace
 
 std::string hosts_without(std::string_view text,
                           const std::function<bool(const std::string& name)>& drops) {
   std::string kept;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    const std::vector<std::string> words = words_of(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
+  for (const std::string_view line : split(text, "\n")) {
+    // A line is "ADDRESS NAME...", perhaps with a comment.
+    const auto words =
+        split<std::string>(line.substr(0, line.find('#')), " \t\r", EmptyFields::drop);
     std::string names;
     for (std::size_t i = 1; i < words.size(); ++i) {
       if (!drops(words[i])) names += " " + words[i];

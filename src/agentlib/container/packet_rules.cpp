@@ -1,11 +1,11 @@
 #include "agentlib/container/packet_rules.hpp"
 
-#include <algorithm>
 #include <functional>
 #include <set>
 #include <vector>
 
 #include "agentlib/container/run_tool.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::agentlib {
 
@@ -32,15 +32,6 @@ void remove_from_table(const std::function<std::string(std::string_view saved)>&
       return;
     }
   }
-}
-
-std::vector<std::string_view> lines_of(std::string_view text) {
-  std::vector<std::string_view> lines;
-  while (!text.empty()) {
-    lines.push_back(text.substr(0, text.find('\n')));
-    text.remove_prefix(std::min(lines.back().size() + 1, text.size()));
-  }
-  return lines;
 }
 
 std::string_view word_after(std::string_view line, std::string_view before) {
@@ -78,7 +69,7 @@ std::string removal_of_rules(std::string_view saved, const std::string& id,
   const std::string mark = "id: \\\"" + id + "\\\"";  // In the rules' comments.
   std::vector<std::string_view> rules;
   std::set<std::string_view> chains;
-  for (const std::string_view line : lines_of(saved)) {
+  for (const std::string_view line : split(saved, "\n")) {
     // A plugin that was killed may have left a chain without rules.
     if (const std::string_view chain = word_after(line, ":CNI-"); chain.size() > 10) {
       const std::string_view name = chain.starts_with("DN-") ? chain.substr(3) : chain;
@@ -96,7 +87,7 @@ std::string removal_of_rules(std::string_view saved, const std::string& id,
 std::string removal_of_port_chains(std::string_view saved) {
   std::vector<std::string_view> rules;
   std::set<std::string_view> chains;
-  for (const std::string_view line : lines_of(saved)) {
+  for (const std::string_view line : split(saved, "\n")) {
     const std::string_view chain = word_after(line, "-A ");
     if (chain == "CNI-HOSTPORT-DNAT") return {};  // A network has mapped ports.
     if (line.starts_with(":" + std::string(shared_chains))) chains.insert(word_after(line, ":"));

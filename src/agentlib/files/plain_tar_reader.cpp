@@ -2,8 +2,9 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <string_view>
+
+#include "base/text/parse.hpp"
 
 namespace cluster::agentlib {
 
@@ -36,11 +37,7 @@ std::optional<std::uint64_t> number_at(const TarBlock& block, std::size_t at, st
   }
   while (!field.empty() && field.front() == ' ') field.remove_prefix(1);
   field = field.substr(0, field.find_first_of(std::string_view(" \0", 2)));
-  std::uint64_t number = 0;
-  auto [end, error] = std::from_chars(field.data(), field.data() + field.size(), number, 8);
-  if (error != std::errc() && !field.empty()) return std::nullopt;
-  if (end != field.data() + field.size()) return std::nullopt;
-  return number;
+  return field.empty() ? 0 : to_number<std::uint64_t>(field, 8);
 }
 
 // Old programs add up the bytes as signed numbers.
@@ -57,10 +54,9 @@ bool is_checksum_right(const TarBlock& block) {
 }
 
 template <class N>
-bool parse_decimal(std::string_view text, N& number) {
-  text = text.substr(0, text.find('.'));  // Times can have a fraction.
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size();
+bool parse_decimal(std::string_view text, std::optional<N>& number) {
+  number = to_number<N>(text.substr(0, text.find('.')));  // Times can have a fraction.
+  return number.has_value();
 }
 
 }  // namespace
@@ -77,10 +73,10 @@ struct PlainTarReader::Extension {
   // Reads lines "<length> <name>=<value>\n". The length is that of the whole line.
   bool add(std::string_view records) {
     while (!records.empty()) {
-      std::size_t length = 0;
-      auto [end, error] = std::from_chars(records.data(), records.data() + records.size(), length);
-      const auto digits = static_cast<std::size_t>(end - records.data());
-      if (error != std::errc() || length > records.size() || length < digits + 3) return false;
+      std::string_view rest = records;
+      const std::size_t length = take_number<std::size_t>(rest).value_or(0);
+      const std::size_t digits = records.size() - rest.size();
+      if (length > records.size() || length < digits + 3) return false;
       std::string_view line = records.substr(digits, length - digits);
       if (line.front() != ' ' || line.back() != '\n') return false;
       line = line.substr(1, line.size() - 2);
@@ -96,10 +92,10 @@ struct PlainTarReader::Extension {
     if (value.empty()) return true;  // The header's value counts.
     if (name == "path") path = std::string(value);
     if (name == "linkpath") link = std::string(value);
-    if (name == "size") return parse_decimal(value, size.emplace());
-    if (name == "uid") return parse_decimal(value, user.emplace());
-    if (name == "gid") return parse_decimal(value, group.emplace());
-    if (name == "mtime") return parse_decimal(value, modified.emplace());
+    if (name == "size") return parse_decimal(value, size);
+    if (name == "uid") return parse_decimal(value, user);
+    if (name == "gid") return parse_decimal(value, group);
+    if (name == "mtime") return parse_decimal(value, modified);
     if (name.starts_with("GNU.sparse.")) is_sparse = true;
     return true;
   }

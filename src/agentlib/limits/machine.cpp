@@ -5,12 +5,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 #include <vector>
 
 #include "agentlib/limits/cgroup_place.hpp"
 #include "base/files/whole_file.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/agent.hpp"
 
 namespace cluster {
@@ -52,9 +52,8 @@ std::int64_t machine_mem_mib() {
   if (at == std::string::npos) return 0;
   at = text.find_first_of("0123456789", at);
   if (at == std::string::npos) return 0;
-  std::int64_t kib = 0;
-  std::from_chars(text.data() + at, text.data() + text.size(), kib);
-  return kib / 1024;
+  std::string_view kib = std::string_view(text).substr(at);
+  return take_number<std::int64_t>(kib).value_or(0) / 1024;
 }
 
 }  // namespace

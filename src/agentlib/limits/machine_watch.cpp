@@ -5,10 +5,10 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cstring>
 
 #include "base/files/whole_file.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::agentlib {
 
@@ -59,9 +59,8 @@ double memory_pressure(std::string_view text) {
   constexpr std::string_view name = "full avg10=";
   std::size_t at = text.find(name);
   if (at == std::string_view::npos) return 0;
-  double percent = 0;
-  std::from_chars(text.data() + at + name.size(), text.data() + text.size(), percent);
-  return percent;
+  text.remove_prefix(at + name.size());
+  return take_number<double>(text).value_or(0);
 }
 
 bool MachineWatch::is_disk_low() const {

@@ -1,8 +1,9 @@
 #include "agentlib/monitor/usage_text.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <vector>
+
+#include "base/text/parse.hpp"
 
 namespace cluster::agentlib {
 
@@ -11,34 +12,20 @@ namespace {
 template <class Number>
 Number leading(std::string_view text) {
   text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
-  Number number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
+  return take_number<Number>(text).value_or(0);
 }
 
 std::vector<std::uint64_t> numbers_in(std::string_view text) {
   std::vector<std::uint64_t> numbers;
-  for (;;) {
-    text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
-    if (text.empty()) return numbers;
-    numbers.push_back(leading<std::uint64_t>(text));
-    text.remove_prefix(std::min(text.find_first_of(" \t"), text.size()));
-  }
-}
-
-// Returns the first line, and removes it from the text.
-std::string_view take_line(std::string_view& text) {
-  const std::size_t end = std::min(text.find('\n'), text.size());
-  const std::string_view line = text.substr(0, end);
-  text.remove_prefix(std::min(end + 1, text.size()));
-  return line;
+  for (const std::string_view word : split(text, " \t", EmptyFields::drop))
+    numbers.push_back(leading<std::uint64_t>(word));
+  return numbers;
 }
 
 }  // namespace
 
 std::uint64_t number_of(std::string_view text, std::string_view name) {
-  while (!text.empty()) {
-    const std::string_view line = take_line(text);
+  for (const std::string_view line : split(text, "\n")) {
     if (line.size() > name.size() && line.starts_with(name) && line[name.size()] == ' ') {
       return leading<std::uint64_t>(line.substr(name.size()));
     }
@@ -50,15 +37,9 @@ std::uint64_t first_number(std::string_view text) { return leading<std::uint64_t
 
 std::uint64_t sum_of_devices(std::string_view text, std::string_view name) {
   std::uint64_t sum = 0;
-  while (!text.empty()) {
-    std::string_view line = take_line(text);
-    while (!line.empty()) {
-      const std::size_t end = std::min(line.find(' '), line.size());
-      const std::string_view word = line.substr(0, end);
-      if (word.size() > name.size() && word.starts_with(name) && word[name.size()] == '=') {
-        sum += leading<std::uint64_t>(word.substr(name.size() + 1));
-      }
-      line.remove_prefix(std::min(end + 1, line.size()));
+  for (const std::string_view word : split(text, " \n")) {
+    if (word.size() > name.size() && word.starts_with(name) && word[name.size()] == '=') {
+      sum += leading<std::uint64_t>(word.substr(name.size() + 1));
     }
   }
   return sum;
@@ -72,8 +53,7 @@ double some_pressure(std::string_view text) {
 
 NetworkUsage network_usage(std::string_view text) {
   NetworkUsage usage;
-  while (!text.empty()) {
-    const std::string_view line = take_line(text);
+  for (const std::string_view line : split(text, "\n")) {
     const std::size_t colon = line.find(':');
     if (colon == std::string_view::npos) continue;  // A heading.
     std::string_view name = line.substr(0, colon);

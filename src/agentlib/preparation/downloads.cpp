@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <filesystem>
 #include <string_view>
 
@@ -21,6 +20,7 @@
 #include "base/files/subprocess.hpp"
 #include "base/files/whole_file.hpp"
 #include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::agentlib {
 
@@ -97,10 +97,8 @@ Result<void> check_status(const net::WebAnswer& answer) {
 
 // Returns 0 if the server does not say it.
 std::uint64_t size_of(const net::WebAnswer& head) {
-  const std::string_view text = head.header("content-length");
-  std::uint64_t size = 0;
-  std::from_chars(text.data(), text.data() + text.size(), size);
-  return size;
+  std::string_view text = head.header("content-length");
+  return take_number<std::uint64_t>(text).value_or(0);
 }
 
 Result<void> copy_to(ConfinedDirectory& root, const std::string& path, const OwnedFile& file,

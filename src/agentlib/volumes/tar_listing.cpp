@@ -1,8 +1,7 @@
 #include "agentlib/volumes/tar_listing.hpp"
 
-#include <charconv>
-
 #include "base/files/record_fields.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::agentlib {
 
@@ -24,9 +23,8 @@ std::optional<ListedFile> parse_tar_listing(std::string_view line) {
     }
     const std::string_view escape = line.substr(++at, 3);
     const std::size_t letter = std::string_view("abtnvfr").find(escape[0]);
-    unsigned code = 0;
-    if (std::from_chars(escape.begin(), escape.end(), code, 8).ptr == escape.end()) {
-      file.path += static_cast<char>(code);
+    if (const auto code = to_number<unsigned>(escape, 8)) {
+      file.path += static_cast<char>(*code);
       at += escape.size() - 1;
     } else {
       file.path += letter == escape.npos ? escape[0] : "\a\b\t\n\v\f\r"[letter];

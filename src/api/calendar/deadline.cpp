@@ -1,7 +1,6 @@
 #include "api/calendar/deadline.hpp"
 
 #include <array>
-#include <charconv>
 #include <chrono>
 #include <optional>
 
@@ -9,6 +8,7 @@
 #include "api/calendar/times.hpp"
 #include "base/text/iso_time.hpp"
 #include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::schedules {
@@ -20,10 +20,8 @@ struct TimeOfDay {
 };
 
 std::optional<unsigned> read_part(std::string_view digits, unsigned most) {
-  unsigned value = 0;
-  const auto [end, failure] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
-  const bool is_number = failure == std::errc{} && end == digits.data() + digits.size();
-  return is_number && value <= most ? std::optional(value) : std::nullopt;
+  const auto value = to_number<unsigned>(digits);
+  return value && *value <= most ? value : std::nullopt;
 }
 
 std::optional<TimeOfDay> read_time_of_day(std::string_view text) {

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdio>
 #include <utility>
 
 #include "base/task/spec_rules.hpp"
 #include "base/text/iso_time.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::schedules {
@@ -97,10 +97,8 @@ Result<Times::Repeats> Times::parse_repeats(std::string_view text, const TimeZon
   }
   Repeats repeats;
   if (const std::string_view count = text.substr(1, first - 1); !count.empty()) {
-    const auto [end, failure] =
-        std::from_chars(count.data(), count.data() + count.size(), repeats.count);
-    const bool is_number = failure == std::errc{} && end == count.data() + count.size();
-    if (!is_number || repeats.count < 1 || repeats.count > 1'000'000'000) {
+    repeats.count = to_number<std::int64_t>(count).value_or(0);
+    if (repeats.count < 1 || repeats.count > 1'000'000'000) {
       return wrong_times("write how often it repeats, as in R5/..., or R/... for ever, not R" +
                          std::string(count));
     }
@@ -133,9 +131,8 @@ Result<Times::Repeats> Times::parse_repeats(std::string_view text, const TimeZon
 
 Result<Times::Others> Times::parse_others(std::string_view names) {
   Others others;
-  while (true) {
-    const std::size_t end = std::min(names.find(','), names.size());
-    const std::string name(without_outer_spaces(names.substr(0, end)));
+  for (const std::string_view written : split(names, ",")) {
+    const std::string name(without_outer_spaces(written));
     if (!rules::is_scoped_id(name)) {
       return wrong_times("\"" + name.substr(0, 60) +
                          "\" is no name of a schedule; write \"after\" and such names, as in "
@@ -145,9 +142,8 @@ Result<Times::Others> Times::parse_others(std::string_view names) {
     if (others.names.size() > others_max) {
       return wrong_times("a schedule follows at most " + std::to_string(others_max) + " others");
     }
-    if (end == names.size()) return others;
-    names.remove_prefix(end + 1);
   }
+  return others;
 }
 
 std::vector<std::string> Times::followed() const {

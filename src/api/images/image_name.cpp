@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/text/parse.hpp"
+
 namespace cluster::agentlib {
 
 namespace {
@@ -19,17 +21,10 @@ bool is_tag(std::string_view text) {
 }
 
 bool is_repository(std::string_view text) {
-  for (std::size_t begin = 0; begin <= text.size();) {
-    const std::size_t end = std::min(text.find('/', begin), text.size());
-    const std::string_view part = text.substr(begin, end - begin);
-    std::string allowed(lowercase_digits);
-    allowed += "._-";
-    if (!consists_of(part, allowed) || !consists_of(part.substr(0, 1), lowercase_digits)) {
-      return false;
-    }
-    begin = end + 1;
-  }
-  return true;
+  const std::string allowed = std::string(lowercase_digits) + "._-";
+  return std::ranges::all_of(split(text, "/"), [&](std::string_view part) {
+    return consists_of(part, allowed) && consists_of(part.substr(0, 1), lowercase_digits);
+  });
 }
 
 bool is_host(std::string_view text) {

@@ -12,6 +12,7 @@
 #include "api/model/uploads.hpp"
 #include "base/task/task_settings_json.hpp"
 #include "base/text/json_text.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster {
 namespace {
@@ -30,13 +31,11 @@ SettingValue value_of_option(const std::string& text) {
 // something else than an object is in the way.
 SettingValue* place_in(SettingValue& root, std::string_view path) {
   SettingValue* at = &root;
-  while (true) {
+  for (const std::string& key : split<std::string>(path, ".")) {
     if (!at->is_null() && !at->is_object()) return nullptr;
-    const std::size_t dot = path.find('.');
-    at = &(*at)[std::string(path.substr(0, dot))];
-    if (dot == path.npos) return at;
-    path.remove_prefix(dot + 1);
+    at = &(*at)[key];
   }
+  return at;
 }
 
 // These return what is wrong, or "". They read after each setting, so an error names the right one.

@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <sstream>
 
 #include "base/text/duration_form.hpp"
 #include "base/text/number_text.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::jobfile {
@@ -53,8 +53,8 @@ nlohmann::json json_of_toml(const toml::node& node) {
 const toml::node& value_at(const toml::node& node, std::string_view text) {
   if (text.starts_with('.')) text.remove_prefix(1);
   if (const auto* list = node.as_array(); list != nullptr && text.starts_with('[')) {
-    std::size_t index = 0;
-    std::from_chars(text.data() + 1, text.data() + text.size(), index);
+    std::string_view rest = text.substr(1);
+    const std::size_t index = take_number<std::size_t>(rest).value_or(0);
     if (index >= list->size()) return node;
     return value_at((*list)[index], text.substr(std::min(text.find(']', 1) + 1, text.size())));
   }

@@ -1,9 +1,9 @@
 #include "api/model/agent_network.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/check.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster {
 namespace {
@@ -44,16 +44,11 @@ std::string SubnetAddress::text() const {
 
 std::optional<SubnetAddress> parse_subnet_address(std::string_view text) {
   std::uint64_t numbers = 0;
-  for (std::string_view rest = text; !rest.empty();) {
-    std::uint8_t number = 0;
-    const auto [end, failure] = std::from_chars(rest.data(), rest.data() + rest.size(), number);
-    if (failure != std::errc{}) return std::nullopt;
-    numbers = numbers << 8 | number;
-    rest.remove_prefix(std::min(static_cast<std::size_t>(end - rest.data()) + 1, rest.size()));
-  }
+  for (const std::string_view part : split(text, "./"))
+    numbers = numbers << 8 | to_number<std::uint8_t>(part).value_or(0);
   const SubnetAddress found{.address = static_cast<std::uint32_t>(numbers >> 8),
                             .bits = static_cast<std::uint32_t>(numbers & 255)};
-  // Printing it again verifies the separators and the number of parts.
+  // Printing it again verifies the numbers, the separators and the number of parts.
   if (found.bits < 1 || found.bits > 32 || found.text() != text) return std::nullopt;
   return found;
 }

@@ -1,9 +1,10 @@
 #include "api/model/caller.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <string_view>
 #include <utility>
+
+#include "base/text/parse.hpp"
 
 namespace cluster {
 namespace {
@@ -36,8 +37,8 @@ Caller caller_of(const std::vector<std::string>& certificate_names, bool is_mast
   constexpr std::string_view prefix = "cluster:member:";
   for (const std::string& name : certificate_names) {
     if (!name.starts_with(prefix)) continue;
-    std::uint64_t id = 0;
-    std::from_chars(name.data() + prefix.size(), name.data() + name.size(), id);
+    std::string_view rest = std::string_view(name).substr(prefix.size());
+    const std::uint64_t id = take_number<std::uint64_t>(rest).value_or(0);
     if (id != 0) caller.members.emplace_back(id);
   }
   return caller;

@@ -2,12 +2,13 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstddef>
 #include <span>
 #include <string>
 #include <utility>
 #include <vector>
+
+#include "base/text/parse.hpp"
 
 namespace cluster {
 namespace {
@@ -46,33 +47,6 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 7> cron_word
      {"@midnight", "0 0 * * *"},
      {"@hourly", "0 * * * *"}}};
 
-std::vector<std::string_view> split_text(std::string_view text, char separator) {
-  std::vector<std::string_view> parts;
-  while (true) {
-    const std::size_t end = std::min(text.find(separator), text.size());
-    parts.push_back(text.substr(0, end));
-    if (end == text.size()) return parts;
-    text.remove_prefix(end + 1);
-  }
-}
-
-std::vector<std::string_view> words_of(std::string_view text) {
-  constexpr std::string_view spaces = " \t";
-  std::vector<std::string_view> words;
-  std::size_t begin = text.find_first_not_of(spaces);
-  while (begin != std::string_view::npos) {
-    const std::size_t end = std::min(text.find_first_of(spaces, begin), text.size());
-    words.push_back(text.substr(begin, end - begin));
-    begin = text.find_first_not_of(spaces, end);
-  }
-  return words;
-}
-
-bool read_cron_number(std::string_view text, unsigned& number) {
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return failure == std::errc{} && end == text.data() + text.size();
-}
-
 // True if the texts differ only in upper and lower case. `lower` has no capitals.
 bool is_same_word(std::string_view text, std::string_view lower) {
   return std::ranges::equal(
@@ -90,7 +64,7 @@ class CronFieldReader {
   // first, and returns true if it has understood it.
   template <std::size_t size>
   bool read(std::string_view text, std::bitset<size>& values, auto read_special) {
-    for (const std::string_view part : split_text(text, ',')) {
+    for (const std::string_view part : split(text, ",")) {
       if (read_special(*this, part)) continue;
       if (!problem.empty() || !read_part(part, values)) return false;
     }
@@ -108,14 +82,15 @@ class CronFieldReader {
         return true;
       }
     }
-    const bool is_number = read_cron_number(text, value);
-    if (is_number && value >= field_.least && value <= field_.most) return true;
+    const auto number = to_number<unsigned>(text);
+    value = number.value_or(0);
+    if (number && value >= field_.least && value <= field_.most) return true;
     std::string range = std::to_string(field_.least) + " to " + std::to_string(field_.most);
     if (!field_.words.empty()) {
       range +=
           ", or " + std::string(field_.words.front()) + " to " + std::string(field_.words.back());
     }
-    return fail("is " + range + ", not " + (is_number ? std::string(text) : quoted(text)));
+    return fail("is " + range + ", not " + (number ? std::string(text) : quoted(text)));
   }
 
   bool fail(const std::string& what) {
@@ -135,7 +110,8 @@ class CronFieldReader {
     const std::size_t slash = part.find('/');
     if (slash != std::string_view::npos) {
       const std::string_view text = part.substr(slash + 1);
-      if (!read_cron_number(text, step) || step == 0) {
+      step = to_number<unsigned>(text).value_or(0);
+      if (step == 0) {
         return fail("has the step " + quoted(text) + "; write 1 to 59, as in */15");
       }
       // cron(8) takes */90 as */60, which its author hardly means.
@@ -181,15 +157,15 @@ bool read_special_day(CronFieldReader& reader, std::string_view part, CronTimes&
     times.workdays.set(0);
     return true;
   }
-  unsigned number = 0;
   if (part.size() > 2 && is_same_word(part.substr(0, 2), "l-")) {
-    if (read_cron_number(part.substr(2), number) && number <= 30) {
-      times.last_days.set(number);
+    if (const auto days = to_number<unsigned>(part.substr(2)); days && *days <= 30) {
+      times.last_days.set(*days);
       return true;
     }
     return reader.fail("is L-1 to L-30, not " + std::string(part));
   }
   if (part.size() > 1 && is_same_word(part.substr(part.size() - 1), "w")) {
+    unsigned number = 0;
     if (!reader.read_value(part.substr(0, part.size() - 1), number)) return false;
     times.workdays.set(number);
     return true;
@@ -204,7 +180,8 @@ bool read_special_weekday(CronFieldReader& reader, std::string_view part, CronTi
   const std::size_t mark = part.find('#');
   if (mark != std::string_view::npos) {
     const std::string_view text = part.substr(mark + 1);
-    if (!read_cron_number(text, number) || number < 1 || number > 5) {
+    number = to_number<unsigned>(text).value_or(0);
+    if (number < 1 || number > 5) {
       return reader.fail("has #1 to #5, as in fri#2, not #" + std::string(text));
     }
     part = part.substr(0, mark);
@@ -268,7 +245,7 @@ std::string why_never(const CronTimes& times) {
 Result<CronTimes> parse_cron(std::string_view text) {
   const auto wrong = [](const std::string& what) { return Error{Errc::invalid_argument, what}; };
   if (text.size() > cron_size_max) return wrong("a cron expression has at most 200 characters");
-  std::vector<std::string_view> parts = words_of(text);
+  std::vector<std::string_view> parts = split(text, " \t", EmptyFields::drop);
   if (parts.size() == 1 && parts.front().starts_with('@')) {
     const auto word = std::ranges::find_if(
         cron_words, [&](const auto& known) { return is_same_word(parts.front(), known.first); });
@@ -276,7 +253,7 @@ Result<CronTimes> parse_cron(std::string_view text) {
       return wrong("there is no " + std::string(parts.front()) +
                    "; write @hourly, @daily, @weekly, @monthly or @yearly");
     }
-    parts = words_of(word->second);
+    parts = split(word->second, " ");
   }
   if (parts.size() != 5) {
     return wrong("a cron expression has 5 fields, not " + std::to_string(parts.size()) +

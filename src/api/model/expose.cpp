@@ -12,6 +12,7 @@
 #include "base/task/setting_checks.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_ports.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
 
@@ -78,12 +79,8 @@ bool is_decimal_up_to(std::string_view text, std::uint32_t most) {
 // Counts the parts between separators. Returns -1 if one of them is not valid.
 int count_address_parts(std::string_view text, char separator, bool (*is_valid)(std::string_view)) {
   if (text.empty()) return 0;
-  for (int count = 1;; ++count) {
-    const std::size_t end = text.find(separator);
-    if (!is_valid(text.substr(0, end))) return -1;
-    if (end == text.npos) return count;
-    text.remove_prefix(end + 1);
-  }
+  const auto parts = split(text, {&separator, 1});
+  return std::ranges::all_of(parts, is_valid) ? static_cast<int>(parts.size()) : -1;
 }
 
 bool is_ipv6_group(std::string_view text) {
@@ -177,13 +174,7 @@ bool is_client_network(std::string_view text) {
 
 bool is_exposed_host(std::string_view name) {
   if (name.starts_with("*.")) name.remove_prefix(2);
-  if (name.size() > 253) return false;
-  for (;;) {
-    const std::size_t dot = name.find('.');
-    if (!is_host_label(name.substr(0, dot))) return false;
-    if (dot == name.npos) return true;
-    name.remove_prefix(dot + 1);
-  }
+  return name.size() <= 253 && std::ranges::all_of(split(name, "."), is_host_label);
 }
 
 std::string problem_of(const ExposeSettings& expose) {

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "api/model/failure_hook.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster {
 namespace {
@@ -151,10 +152,7 @@ bool fails_its_job(const StageRecord& stage) {
 }
 
 std::vector<std::string> stages_in_list(std::string_view list) {
-  std::vector<std::string> names;
-  for (std::size_t at = 0; !list.empty() && at <= list.size(); at += names.back().size() + 1)
-    names.emplace_back(list.substr(at, list.find(',', at) - at));
-  return names;
+  return list.empty() ? std::vector<std::string>() : split<std::string>(list, ",");
 }
 
 std::optional<RetryRisk> risk_of_retry(const JobRecord& job, const std::vector<std::string>& named,

@@ -1,8 +1,9 @@
 #include "api/model/job_task_ids.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <string>
+
+#include "base/text/parse.hpp"
 
 namespace cluster {
 namespace {
@@ -10,10 +11,9 @@ namespace {
 // Removes the last dot and what follows it. Returns the number there, or 0.
 std::uint32_t take_last_number(std::string_view& id) {
   const std::size_t dot = id.rfind('.');
-  std::uint32_t number = 0;
-  if (dot != id.npos) std::from_chars(id.data() + dot + 1, id.data() + id.size(), number);
+  std::string_view last = dot == id.npos ? "" : id.substr(dot + 1);
   id = id.substr(0, dot == id.npos ? 0 : dot);
-  return number;
+  return take_number<std::uint32_t>(last).value_or(0);
 }
 
 }  // namespace

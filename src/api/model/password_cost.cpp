@@ -1,9 +1,10 @@
 #include "api/model/password_cost.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <cstdint>
+
+#include "base/text/parse.hpp"
 
 namespace cluster {
 namespace {
@@ -15,9 +16,8 @@ constexpr double password_blocks_max = 1 << 21;  // Blocks have 128 bytes, so th
 constexpr double unknown_password_cost = HUGE_VAL;
 
 double hash_parameter(std::string_view text) {
-  std::uint32_t number = 0;
-  const auto read = std::from_chars(text.data(), text.data() + text.size(), number);
-  return read.ec == std::errc() ? number : unknown_password_cost;
+  const auto number = take_number<std::uint32_t>(text);
+  return number ? *number : unknown_password_cost;
 }
 
 // Reads a little-endian number in the base 64 of crypt(5).

@@ -1,11 +1,11 @@
 #include "api/model/route_owners.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <set>
 #include <tuple>
 
 #include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 #include "base/text/url_encoding.hpp"
 
 namespace cluster {
@@ -38,13 +38,11 @@ const RouteClaim* winner_over(const RouteClaim& claim, const ClaimHolders& holde
 std::string route_prefix(std::string_view path) {
   std::string prefix;
   while (!path.empty()) {
-    unsigned byte = 0;
-    const bool is_escape =
-        path.size() >= 3 && path.front() == '%' &&
-        std::from_chars(path.data() + 1, path.data() + 3, byte, 16).ptr == path.data() + 3 &&
-        byte != 0;
-    prefix += is_escape ? static_cast<char>(byte) : path.front();
-    path.remove_prefix(is_escape ? 3 : 1);
+    const bool may_be_escape = path.size() >= 3 && path.front() == '%';
+    const unsigned byte =
+        may_be_escape ? to_number<unsigned>(path.substr(1, 2), 16).value_or(0) : 0;
+    prefix += byte != 0 ? static_cast<char>(byte) : path.front();
+    path.remove_prefix(byte != 0 ? 3 : 1);
   }
   return prefix.ends_with('/') ? prefix : prefix + "/";
 }

@@ -1,7 +1,6 @@
 #include "api/model/service.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include "api/model/cron.hpp"
 #include "api/model/service_volumes.hpp"
@@ -10,6 +9,7 @@
 #include "base/task/setting_checks.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/text/duration_form.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
 
@@ -25,10 +25,8 @@ constexpr std::string_view waits_for_volumes = "wait";
 bool is_part(std::string_view text) {
   const bool is_percentage = text.ends_with('%');
   if (is_percentage) text.remove_suffix(1);
-  std::uint32_t number = 0;
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return failure == std::errc{} && end == text.data() + text.size() && number >= 1 &&
-         number <= (is_percentage ? 100 : rules::instances_max);
+  const std::uint32_t number = to_number<std::uint32_t>(text).value_or(0);
+  return number >= 1 && number <= (is_percentage ? 100 : rules::instances_max);
 }
 
 bool is_http(std::string_view url) {

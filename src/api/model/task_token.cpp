@@ -1,12 +1,11 @@
 #include "api/model/task_token.hpp"
 
-#include <algorithm>
-#include <array>
-#include <charconv>
 #include <utility>
+#include <vector>
 
 #include "base/reasons/reasons.hpp"
 #include "base/text/base64.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster {
 namespace {
@@ -29,9 +28,7 @@ std::string text_of_token(const TaskClaims& claims, const SealedValue& signature
 }
 
 WallTime time_of_claim(std::string_view text) {
-  WallTime::rep count = 0;
-  std::from_chars(text.data(), text.data() + text.size(), count);
-  return WallTime(WallTime::duration(count));
+  return WallTime(WallTime::duration(to_number<WallTime::rep>(text).value_or(0)));
 }
 
 }  // namespace
@@ -46,12 +43,8 @@ Result<TaskClaims> verify_task_token(SecretBox& keys, ClusterUid cluster, std::s
                                      WallTime now) {
   const Error invalid{Errc::permission,
                       "the task's token is damaged, or belongs to another cluster"};
-  std::array<std::string_view, 6> fields;
-  std::string_view rest = token.substr(0, task_token_size_max);
-  for (std::string_view& field : fields) {
-    field = rest.substr(0, rest.find('.'));
-    rest.remove_prefix(std::min(rest.size(), field.size() + 1));
-  }
+  std::vector<std::string_view> fields = split(token.substr(0, task_token_size_max), ".");
+  fields.resize(6);
   TaskClaims claims{.task = TaskId(from_base64url(fields[1]).value_or("")),
                     .launched_at = time_of_claim(fields[2]),
                     .expires_at = time_of_claim(fields[3])};

@@ -1,12 +1,12 @@
 #include "api/rules/placement_rules.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "api/rules/job_names.hpp"
 #include "api/rules/spot.hpp"
 #include "base/task/task_settings_fields.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::jobs {
 namespace {
@@ -84,7 +84,7 @@ void PlacementRules::add(PlacementRule spec, std::string owner) {
     rule.pattern.emplace(value);
   }
   if (rule.spec.rule == Operator::at_most) {
-    std::from_chars(value.data(), value.data() + value.size(), rule.limit);
+    rule.limit = to_number<std::uint32_t>(value).value_or(0);
   }
   has_spread_ = has_spread_ || rule.spec.rule == Operator::spread;
   // The first group has the agents without the attribute.

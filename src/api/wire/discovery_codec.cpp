@@ -5,6 +5,7 @@
 
 #include "api/wire/discovery_messages.hpp"
 #include "base/bytes/compression.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::wire {
 namespace {
@@ -19,9 +20,10 @@ void append_hex(std::string& text, char mark, std::uint64_t number) {
 template <class Number>
 bool take_hex(std::string_view& text, char mark, Number& number) {
   if (!text.starts_with(mark)) return false;
-  const auto [end, error] = std::from_chars(text.data() + 1, text.data() + text.size(), number, 16);
-  text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-  return error == std::errc();
+  text.remove_prefix(1);
+  const auto found = take_number<Number>(text, 16);
+  if (found) number = *found;
+  return found.has_value();
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "api/wire/common_codec.hpp"
 #include "api/wire/field_codec.hpp"
 #include "api/wire/scheduler_messages.hpp"
+#include "base/text/parse.hpp"
 #include "schema/scheduler.capnp.h"
 
 namespace cluster::wire {
@@ -30,16 +31,6 @@ std::string joined(const std::vector<std::string>& words) {
   std::string text;
   for (const std::string& word : words) text += (text.empty() ? "" : " ") + word;
   return text;
-}
-
-std::vector<std::string> split(std::string_view text) {
-  std::vector<std::string> words;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find(' '), text.size());
-    if (end > 0) words.emplace_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return words;
 }
 
 // There is one overload per message; each sets its member of the union.
@@ -181,15 +172,16 @@ Offers read_offers(Decoding& decoding, capnp::List<scheduler::Offer>::Reader in)
   Offers offers;
   offers.offers.reserve(in.size());
   for (auto offer : in) {
-    offers.offers.push_back({.id = read_offer_id(decoding, offer.getId()),
-                             .agent = read_id<AgentId>(decoding, offer.getAgent(), "agent"),
-                             .hostname = from_text(offer.getHostname()),
-                             .resources = read(decoding, offer.getResources()),
-                             .problem = from_text(offer.getProblem()),
-                             .features = split(from_text(offer.getFeatures())),
-                             .attributes = read(decoding, offer.getAttributes()),
-                             .reserved = read_items<Reservation>(decoding, offer.getReserved()),
-                             .volumes = read_items<Volume>(decoding, offer.getVolumes())});
+    offers.offers.push_back(
+        {.id = read_offer_id(decoding, offer.getId()),
+         .agent = read_id<AgentId>(decoding, offer.getAgent(), "agent"),
+         .hostname = from_text(offer.getHostname()),
+         .resources = read(decoding, offer.getResources()),
+         .problem = from_text(offer.getProblem()),
+         .features = split<std::string>(from_text(offer.getFeatures()), " ", EmptyFields::drop),
+         .attributes = read(decoding, offer.getAttributes()),
+         .reserved = read_items<Reservation>(decoding, offer.getReserved()),
+         .volumes = read_items<Volume>(decoding, offer.getVolumes())});
   }
   return offers;
 }

@@ -10,6 +10,7 @@
 #include <climits>
 
 #include "base/files/whiteout.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::agentlib {
 
@@ -50,11 +51,8 @@ Result<std::string> plain_path(std::string_view path) {
     return Error{Errc::invalid_argument, "a path is too long or contains a NUL byte"};
   }
   std::string plain;
-  for (std::size_t begin = 0; begin <= path.size();) {
-    const std::size_t end = std::min(path.find('/', begin), path.size());
-    const std::string_view part = path.substr(begin, end - begin);
-    begin = end + 1;
-    if (part.empty() || part == ".") continue;
+  for (const std::string_view part : split(path, "/", EmptyFields::drop)) {
+    if (part == ".") continue;
     if (part == "..") {
       return Error{Errc::invalid_argument, "the path " + std::string(path) + " contains \"..\""};
     }
@@ -71,11 +69,8 @@ Result<std::string> path_in_archive(std::string_view path) {
   }
   const bool is_absolute = path.starts_with('/');
   std::string plain;
-  for (std::size_t begin = 0; begin <= path.size();) {
-    const std::size_t end = std::min(path.find('/', begin), path.size());
-    const std::string_view part = path.substr(begin, end - begin);
-    begin = end + 1;
-    if (part.empty() || part == ".") continue;
+  for (const std::string_view part : split(path, "/", EmptyFields::drop)) {
+    if (part == ".") continue;
     if (part != "..") {
       if (!plain.empty()) plain += '/';
       plain += part;

@@ -1,10 +1,10 @@
 #include "base/metrics/prometheus.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <optional>
 
+#include "base/text/parse.hpp"
 #include "base/text/url_encoding.hpp"
 
 namespace cluster {
@@ -83,11 +83,7 @@ bool has_all(const Labels& labels, const Labels& wanted) {
 std::optional<double> take_value(std::string_view text) {
   skip_blanks(text);
   if (text.starts_with('+')) text.remove_prefix(1);
-  double value = 0;
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), value);
-  const bool is_whole =
-      end == text.data() + text.size() || *end == ' ' || *end == '\t' || *end == '\r';
-  return failure == std::errc{} && is_whole ? std::optional(value) : std::nullopt;
+  return to_number<double>(text.substr(0, text.find_first_of(" \t\r")));
 }
 
 }  // namespace

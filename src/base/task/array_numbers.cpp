@@ -1,8 +1,9 @@
 #include "base/task/array_numbers.hpp"
 
-#include <charconv>
 #include <optional>
 #include <string>
+
+#include "base/text/parse.hpp"
 
 namespace cluster {
 namespace {
@@ -17,11 +18,9 @@ struct NumberRange {
 
 // Reads "7", "1-1000" or "1-1000:2".
 std::optional<NumberRange> parse_range(std::string_view text) {
-  const auto take_number = [&text](std::uint64_t& number) {
-    const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (failure != std::errc{} || number > array_number_max) return false;
-    text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-    return true;
+  const auto take_value = [&text](std::uint64_t& number) {
+    number = take_number<std::uint64_t>(text).value_or(array_number_max + 1);
+    return number <= array_number_max;
   };
   const auto take = [&text](char c) {
     if (!text.starts_with(c)) return false;
@@ -29,11 +28,11 @@ std::optional<NumberRange> parse_range(std::string_view text) {
     return true;
   };
   NumberRange range;
-  if (!take_number(range.first)) return std::nullopt;
+  if (!take_value(range.first)) return std::nullopt;
   range.last = range.first;
   if (take('-')) {
-    if (!take_number(range.last) || range.last < range.first) return std::nullopt;
-    if (take(':') && (!take_number(range.step) || range.step == 0)) return std::nullopt;
+    if (!take_value(range.last) || range.last < range.first) return std::nullopt;
+    if (take(':') && (!take_value(range.step) || range.step == 0)) return std::nullopt;
   }
   return text.empty() ? std::optional(range) : std::nullopt;
 }

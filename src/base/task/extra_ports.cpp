@@ -1,11 +1,11 @@
 #include "base/task/extra_ports.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <set>
 #include <utility>
 
 #include "base/task/task_ports.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster {
 
@@ -60,12 +60,8 @@ std::string extra_ports_text(const std::vector<PortMapping>& ports) {
 
 std::vector<PortMapping> parse_extra_ports(std::string_view text) {
   std::vector<PortMapping> ports;
-  while (!text.empty()) {
-    const std::string_view word = text.substr(0, text.find(' '));
-    text.remove_prefix(std::min(word.size() + 1, text.size()));
-    std::uint16_t port = 0;
-    const char* const end = word.data() + word.size();
-    const std::string_view rest(std::from_chars(word.data(), end, port).ptr, end);
+  for (std::string_view rest : split(text, " ")) {
+    const std::uint16_t port = take_number<std::uint16_t>(rest).value_or(0);
     if (port == 0 || !(rest.empty() || rest == "/tcp" || rest == "/udp")) continue;
     ports.push_back({.port = port, .protocol = rest == "/udp" ? "udp" : "tcp"});
   }

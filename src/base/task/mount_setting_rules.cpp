@@ -1,20 +1,19 @@
 // The rules for the parts, permissions and containers of mounts.
 #include <algorithm>
-#include <charconv>
 #include <map>
 
 #include "base/task/container_selection.hpp"
 #include "base/task/setting_checks.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_needs.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::rules {
 namespace {
 
 // The kernel reads a leading 0 in mount options as octal.
 bool is_owner_id(std::string_view text) {
-  std::int32_t id = 0;
-  std::from_chars(text.data(), text.data() + text.size(), id);
+  const std::int32_t id = to_number<std::int32_t>(text).value_or(-1);
   return id >= 0 && std::to_string(id) == text;
 }
 

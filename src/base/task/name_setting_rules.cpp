@@ -11,17 +11,13 @@
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::rules {
 namespace {
 
 bool all_labels(std::string_view name, bool (*is_valid)(std::string_view)) {
-  for (;;) {
-    const std::size_t dot = name.find('.');
-    if (!is_valid(name.substr(0, dot))) return false;
-    if (dot == name.npos) return true;
-    name.remove_prefix(dot + 1);
-  }
+  return std::ranges::all_of(split(name, "."), is_valid);
 }
 
 bool is_dns_name(std::string_view name) {

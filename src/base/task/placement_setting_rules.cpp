@@ -1,9 +1,9 @@
 // The rules for `TaskSettings::placement`.
-#include <charconv>
 
 #include "base/task/setting_checks.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_settings_fields.hpp"
+#include "base/text/parse.hpp"
 #include "base/text/text_pattern.hpp"
 
 namespace cluster::rules {
@@ -19,10 +19,7 @@ std::string problem_of_pattern(const std::string& place, const std::string& valu
 }
 
 std::string problem_of_count(const std::string& place, const std::string& value) {
-  std::uint32_t count = 0;
-  const auto [end, failure] = std::from_chars(value.data(), value.data() + value.size(), count);
-  const bool is_count = failure == std::errc{} && end == value.data() + value.size() && count > 0;
-  if (is_count) return {};
+  if (to_number<std::uint32_t>(value).value_or(0) > 0) return {};
   return place + ".value is " + quoted_setting(value) +
          "; write how many tasks may run on agents with the same value, such as 2";
 }

@@ -1,10 +1,10 @@
 #include "base/task/retry_rules.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 
 #include "base/task/setting_checks.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster {
 namespace {
@@ -16,12 +16,8 @@ struct CodeRange {
 // Reads "75" or "64-78".
 std::optional<CodeRange> parse_codes(std::string_view text) {
   const auto read = [](std::string_view digits) -> std::optional<std::int32_t> {
-    std::int32_t number = 0;
-    const auto [end, failure] =
-        std::from_chars(digits.data(), digits.data() + digits.size(), number);
-    const bool is_code = failure == std::errc{} && end == digits.data() + digits.size() &&
-                         !digits.empty() && number >= 0 && number <= 255;
-    return is_code ? std::optional(number) : std::nullopt;
+    const auto number = to_number<std::int32_t>(digits);
+    return number && *number >= 0 && *number <= 255 ? number : std::nullopt;
   };
   const std::size_t dash = text.find('-');
   const auto first = read(text.substr(0, dash));

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/task/task_settings_json.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/project_names.hpp"
 
 namespace cluster::rules {
@@ -141,15 +142,12 @@ std::string problem_of_role(std::string_view role) {
   for (unsigned char c : role) {
     if (c <= ' ' || c == 0x7f) return "a role's name has neither spaces nor control characters";
   }
-  for (std::string_view rest = role;;) {
-    const std::size_t end = rest.find('/');
-    const std::string_view part = rest.substr(0, end);
+  for (const std::string_view part : split(role, "/")) {
     if (part.empty()) return wrong("has an empty part");
     if (part == "." || part == ".." || part == "*") return wrong("has a part that is no name");
     if (part.front() == '-') return wrong("has a part that begins with '-'");
-    if (end == std::string_view::npos) return "";
-    rest.remove_prefix(end + 1);
   }
+  return "";
 }
 
 bool is_role_within(std::string_view role, std::string_view outer) {

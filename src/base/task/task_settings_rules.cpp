@@ -1,6 +1,5 @@
 // The rules for settings of tasks. Submitting programs, masters and agents all apply them.
 #include <algorithm>
-#include <charconv>
 #include <set>
 
 #include "base/task/backup_policy.hpp"
@@ -13,6 +12,7 @@
 #include "base/task/task_ports.hpp"
 #include "base/task/task_settings_fields.hpp"
 #include "base/task/task_settings_json.hpp"
+#include "base/text/parse.hpp"
 #include "base/text/signal_name.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/resources.hpp"
@@ -91,22 +91,12 @@ std::string problem_of_relative(const std::string& place, std::string_view path)
 
 // Checks a list such as "0-3,8".
 bool is_cpuset(std::string_view text) {
-  while (true) {
-    const std::string_view part = text.substr(0, text.find(','));
+  return std::ranges::all_of(split(text, ","), [](std::string_view part) {
     const std::size_t dash = part.find('-');
-    unsigned first = 0, last = 0;
-    const auto read = [](std::string_view number, unsigned& out) {
-      const auto [end, failure] =
-          std::from_chars(number.data(), number.data() + number.size(), out);
-      return failure == std::errc{} && end == number.data() + number.size() && out < 65536;
-    };
-    if (!read(part.substr(0, dash), first)) return false;
-    last = first;
-    if (dash != part.npos && !read(part.substr(dash + 1), last)) return false;
-    if (last < first) return false;
-    if (part.size() == text.size()) return true;
-    text.remove_prefix(part.size() + 1);
-  }
+    const auto first = to_number<std::uint16_t>(part.substr(0, dash));
+    const auto last = dash == part.npos ? first : to_number<std::uint16_t>(part.substr(dash + 1));
+    return first && last && *first <= *last;
+  });
 }
 
 std::string problem_of_identity(const TaskSettings& settings) {

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <string>
 
 #include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster {
 namespace {
@@ -67,12 +67,10 @@ class IsoReader {
 
   template <class Number>
   Number read_number(std::size_t digits, Number least, Number most) {
-    Number value = least;
-    expect(count_digits() >= digits &&
-           std::from_chars(rest_.data(), rest_.data() + digits, value).ec == std::errc{} &&
-           value >= least && value <= most);
+    const auto value = to_number<Number>(rest_.substr(0, digits));
+    expect(count_digits() >= digits && value && *value >= least && *value <= most);
     rest_.remove_prefix(std::min(digits, rest_.size()));
-    return is_valid_ ? value : least;
+    return is_valid_ ? *value : least;
   }
 
   std::optional<Duration> read_fraction(chrono::seconds unit) {

@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <optional>
 #include <utility>
+
+#include "base/text/parse.hpp"
 
 namespace cluster {
 namespace {
@@ -19,15 +19,6 @@ std::string quoted_input(std::string_view text) {
 
 // Larger limits come from a number's type, and errors do not mention them.
 constexpr std::uint64_t named_limit_max = 1'000'000'000;
-
-// Returns the number at the start of `text` and the rest of the text.
-std::optional<std::pair<double, std::string_view>> split_off_number(std::string_view text) {
-  double value = 0;
-  const char* begin = text.data();
-  auto [end, failure] = std::from_chars(begin, begin + text.size(), value);
-  if (failure != std::errc{} || !std::isfinite(value)) return std::nullopt;
-  return std::pair(value, text.substr(static_cast<std::size_t>(end - begin)));
-}
 
 }  // namespace
 
@@ -45,11 +36,10 @@ std::string limits_text(std::uint64_t least, std::uint64_t most) {
 Result<std::uint64_t> parse_whole_number(std::string_view text, std::uint64_t least,
                                          std::uint64_t most) {
   const std::string_view digits = without_spaces(text);
-  std::uint64_t value = 0;
-  auto [end, failure] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
-  const bool is_whole = end == digits.data() + digits.size() && !digits.empty();
-  if (failure == std::errc{} && is_whole && value >= least && value <= most) return value;
-  const bool is_too_large = is_whole && (failure == std::errc::result_out_of_range || value > most);
+  const auto value = to_number<std::uint64_t>(digits);
+  if (value && *value >= least && *value <= most) return *value;
+  const bool is_whole = !digits.empty() && digits.find_first_not_of("0123456789") == digits.npos;
+  const bool is_too_large = is_whole && (!value || *value > most);
   if (is_too_large && most > named_limit_max) {
     return Error{Errc::invalid_argument,
                  fmt::format("{} is too large; the most is {}", quoted_input(text), most)};
@@ -69,15 +59,15 @@ Result<Scalar> amount_of(double value, Scalar least, Scalar most) {
 }
 
 Result<Scalar> parse_amount(std::string_view text, Scalar least, Scalar most) {
-  const auto number = split_off_number(without_spaces(text));
-  if (!number || !number->second.empty()) {
+  const auto number = to_number<double>(without_spaces(text));
+  if (!number || !std::isfinite(*number)) {
     const bool has_comma = text.find(',') != std::string_view::npos;
     return Error{
         Errc::invalid_argument,
         fmt::format("{} is not a number of at least {}{}", quoted_input(text), least.to_string(),
                     has_comma ? "; write a decimal point, as in 0.5" : "")};
   }
-  auto amount = amount_of(number->first, least, most);
+  auto amount = amount_of(*number, least, most);
   if (!amount)
     return Error{Errc::invalid_argument, quoted_input(text) + " " + amount.error().context};
   return amount;
@@ -95,9 +85,8 @@ Result<Scalar> parse_space(std::string_view text, Scalar least, Scalar most) {
 std::string to_hex(ClusterUid id) { return fmt::format("{:016x}", id.value()); }
 
 Result<ClusterUid> parse_cluster_uid(std::string_view text) {
-  std::uint64_t value = 0;
-  auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), value, 16);
-  if (failure != std::errc{} || end != text.data() + text.size() || value == 0) {
+  const std::uint64_t value = to_number<std::uint64_t>(text, 16).value_or(0);
+  if (value == 0) {
     return Error{Errc::invalid_argument,
                  "'" + std::string(text) +
                      "' is no cluster id; it is 1 to 16 hexadecimal digits, not all zero"};
@@ -139,10 +128,8 @@ Result<std::map<std::string, Scalar>> parse_amounts(std::string_view text) {
                  "'" + name + "' is no amount; write amounts such as cpus:4;mem:8GiB"};
   }
   std::map<std::string, Scalar> amounts;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find(';'), text.size());
-    std::string_view name = text.substr(0, std::min(text.find(':'), end));
-    text.remove_prefix(std::min(end + 1, text.size()));
+  for (const std::string_view entry : split(text, ";")) {
+    std::string_view name = entry.substr(0, entry.find(':'));
     const std::size_t first = name.find_first_not_of(" \t");
     if (first == std::string_view::npos) continue;
     name = name.substr(first, name.find_last_not_of(" \t") + 1 - first);

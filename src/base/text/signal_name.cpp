@@ -1,11 +1,12 @@
 #include "base/text/signal_name.hpp"
-#include "base/text/lower_case.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <csignal>
 #include <string>
 #include <utility>
+
+#include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster {
 
@@ -27,10 +28,8 @@ constexpr int real_time_min = 34;
 constexpr int real_time_max = 64;
 
 std::optional<int> number_in(std::string_view text, int min, int max) {
-  int number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return number < min || number > max ? std::nullopt : std::optional(number);
+  const auto number = to_number<int>(text);
+  return number && *number >= min && *number <= max ? number : std::nullopt;
 }
 
 // Understands "RTMIN", "RTMIN+3" and "RTMAX-2".

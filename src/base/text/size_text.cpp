@@ -1,9 +1,10 @@
 #include "cluster/text.hpp"
 
-#include <charconv>
 #include <cmath>
 #include <optional>
 #include <string>
+
+#include "base/text/parse.hpp"
 
 namespace cluster {
 namespace {
@@ -43,12 +44,11 @@ std::optional<double> unit_of(std::string_view word) {
 }
 
 std::optional<WrittenSize> read_size(std::string_view text) {
-  const std::string_view typed = trimmed(text);
+  std::string_view typed = trimmed(text);
   WrittenSize size;
-  const auto [end, failure] =
-      std::from_chars(typed.data(), typed.data() + typed.size(), size.number);
-  if (failure != std::errc{} || !std::isfinite(size.number) || size.number < 0) return std::nullopt;
-  const auto word = trimmed(typed.substr(static_cast<std::size_t>(end - typed.data())));
+  size.number = take_number<double>(typed).value_or(-1);
+  if (!std::isfinite(size.number) || size.number < 0) return std::nullopt;
+  const auto word = trimmed(typed);
   if (word.empty()) return size;
   size.unit = unit_of(word);
   return size.unit ? std::optional(size) : std::nullopt;

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cmath>
 #include <cstdio>
 #include <ctime>
 
 #include "base/text/iso_time.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster {
 namespace {
@@ -102,12 +102,8 @@ Result<Duration> parse_duration(std::string_view text) {
     rest = {};
   }
   while (!rest.empty()) {
-    double number = 0;
-    const auto [end, failure] = std::from_chars(rest.data(), rest.data() + rest.size(), number);
-    if (failure != std::errc{} || !std::isfinite(number) || number < 0) {
-      return wrong(" is not a duration");
-    }
-    rest.remove_prefix(static_cast<std::size_t>(end - rest.data()));
+    const double number = take_number<double>(rest).value_or(-1);
+    if (!std::isfinite(number) || number < 0) return wrong(" is not a duration");
     skip(rest, duration_spaces);
     const std::string_view unit = rest.substr(0, rest.find_first_of(" \t\r\n,0123456789"));
     if (unit.empty()) return wrong(rest.empty() ? " has no unit at its end" : " is not a duration");

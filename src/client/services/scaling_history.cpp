@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <map>
 #include <nlohmann/json.hpp>
@@ -13,6 +12,7 @@
 
 #include "api/rules/scaling_core.hpp"
 #include "base/text/json_text.hpp"
+#include "base/text/parse.hpp"
 #include "client/services/table_text.hpp"
 #include "cluster/text.hpp"
 
@@ -34,10 +34,8 @@ Error wrong_line(std::size_t line, const std::string& what) {
 }
 
 std::optional<double> number_in(std::string_view text) {
-  double value = 0;
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), value);
-  const bool is_number = failure == std::errc{} && end == text.data() + text.size();
-  return is_number && std::isfinite(value) ? std::optional(value) : std::nullopt;
+  const auto value = to_number<double>(text);
+  return value && std::isfinite(*value) ? value : std::nullopt;
 }
 
 std::optional<WallTime> time_in(std::string_view text) {
@@ -165,10 +163,9 @@ class RecordedLines {
 Result<std::vector<RecordedValues>> parse_scaling_history(std::string_view text,
                                                           const ScalingSettings& settings) {
   RecordedLines reader(settings);
-  for (std::size_t line = 1; !text.empty(); ++line) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    if (auto read = reader.read(text.substr(0, end), line); !read) return std::move(read).error();
-    text.remove_prefix(std::min(end + 1, text.size()));
+  std::size_t number = 0;
+  for (const std::string_view line : split(text, "\n")) {
+    if (auto read = reader.read(line, ++number); !read) return std::move(read).error();
   }
   auto history = reader.values();
   if (!history) return history;

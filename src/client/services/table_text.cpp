@@ -1,9 +1,9 @@
 #include "client/services/table_text.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::calls {
@@ -12,10 +12,8 @@ namespace {
 constexpr std::size_t group_size = 3;
 
 std::optional<double> plain_number(std::string_view text) {
-  double value = 0;
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), value);
-  const bool is_number = failure == std::errc{} && end == text.data() + text.size();
-  return is_number && std::isfinite(value) ? std::optional(value) : std::nullopt;
+  const auto value = to_number<double>(text);
+  return value && std::isfinite(*value) ? value : std::nullopt;
 }
 
 // True if the text has only digits, separators and a sign.

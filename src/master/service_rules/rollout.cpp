@@ -1,8 +1,9 @@
 #include "master/service_rules/rollout.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <string_view>
+
+#include "base/text/parse.hpp"
 
 namespace cluster::services {
 namespace {
@@ -49,9 +50,7 @@ std::uint32_t limit_of_batch(const DeploymentSettings& settings, std::uint32_t b
   if (batch >= settings.batches.size()) return wanted;
   std::string_view text = settings.batches[batch];
   const bool is_percentage = text.ends_with('%');
-  if (is_percentage) text.remove_suffix(1);
-  std::uint32_t number = 1;
-  std::from_chars(text.data(), text.data() + text.size(), number);
+  const std::uint32_t number = take_number<std::uint32_t>(text).value_or(1);
   return std::min(wanted, is_percentage ? part_of(wanted, number, true) : number);
 }
 

@@ -1,11 +1,11 @@
 #include "master/state/ended_jobs.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include "api/model/job_memory.hpp"
 #include "api/model/schedule.hpp"
 #include "base/check.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/project_names.hpp"
 
 namespace cluster {
@@ -52,12 +52,8 @@ std::string schedule_of_run_id(std::string_view id) {
 }
 
 std::optional<std::size_t> parse_job_history(std::string_view text) {
-  std::size_t count = 0;
-  const char* const end = text.data() + text.size();
-  const auto [next, failure] = std::from_chars(text.data(), end, count);
-  const bool is_valid =
-      failure == std::errc{} && next == end && count > 0 && count <= job_history_max;
-  return is_valid ? std::optional(count) : std::nullopt;
+  const auto count = to_number<std::size_t>(text);
+  return count && *count > 0 && *count <= job_history_max ? count : std::nullopt;
 }
 
 void EndedJobs::add_to(Pool& pool, const Rank& job) {

@@ -8,6 +8,7 @@
 #include "api/model/caller.hpp"
 #include "base/files/client_socket.hpp"
 #include "base/text/base64.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::gateway {
@@ -154,10 +155,8 @@ void remove_credentials(HttpRequest& request) {
 std::string cookie_of(const HttpRequest& request, std::string_view name) {
   for (const auto& [header, value] : request.headers) {
     if (header != "cookie") continue;
-    std::string_view rest = value;
-    while (!rest.empty()) {
-      const std::string_view one = without_spaces(rest.substr(0, rest.find(';')));
-      rest.remove_prefix(std::min(rest.find(';'), rest.size() - 1) + 1);
+    for (const std::string_view written : split(value, ";")) {
+      const std::string_view one = without_spaces(written);
       if (one.starts_with(name) && one.substr(name.size()).starts_with('=')) {
         return std::string(one.substr(name.size() + 1));
       }

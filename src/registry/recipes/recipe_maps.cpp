@@ -1,7 +1,7 @@
 // Counters, service discovery and configuration: keys that are read, written or followed.
-#include <charconv>
 #include <mutex>
 
+#include "base/text/parse.hpp"
 #include "cluster/recipes.hpp"
 #include "registry/common/transient.hpp"
 #include "registry/key_registry_core.hpp"
@@ -16,13 +16,8 @@ void let_run(Op<T> op) {
 
 Result<std::int64_t> number_of(const std::string& key, const std::optional<KeyValue>& found) {
   if (!found) return std::int64_t{0};
-  const ByteView text = found->value.view();
-  std::int64_t number = 0;
-  auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (failure != std::errc{} || end != text.data() + text.size()) {
-    return Error{Errc::invalid_argument, "the value of \"" + key + "\" is no number"};
-  }
-  return number;
+  if (const auto number = to_number<std::int64_t>(found->value.view())) return *number;
+  return Error{Errc::invalid_argument, "the value of \"" + key + "\" is no number"};
 }
 
 }  // namespace

@@ -1,9 +1,9 @@
 #include "registry/work/view.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/text/hex.hpp"
+#include "base/text/parse.hpp"
 #include "registry/work/codec.hpp"
 
 namespace cluster::work {
@@ -19,10 +19,8 @@ constexpr ByteView report_part = "report/";
 constexpr std::size_t lease_size = 16;
 
 LeaseId lease_of(ByteView text) {
-  std::uint64_t value = 0;
-  auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), value, 16);
-  const bool is_whole = failure == std::errc{} && end == text.data() + text.size();
-  return is_whole && text.size() == lease_size ? LeaseId(value) : LeaseId();
+  const auto value = to_number<std::uint64_t>(text, 16);
+  return value && text.size() == lease_size ? LeaseId(*value) : LeaseId();
 }
 
 // Identifies the row that a key refers to.

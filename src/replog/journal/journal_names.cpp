@@ -1,7 +1,8 @@
 #include "replog/journal/journal_names.hpp"
 
-#include <charconv>
 #include <cstdio>
+
+#include "base/text/parse.hpp"
 
 namespace cluster::replog::journal {
 
@@ -12,10 +13,9 @@ std::string segment_name(std::uint64_t sequence) {
 }
 
 std::optional<std::uint64_t> sequence_of(const std::string& name) {
-  std::uint64_t sequence = 0;
-  auto [end, failure] = std::from_chars(name.data(), name.data() + name.size(), sequence);
-  if (failure != std::errc{} || sequence == 0 || segment_name(sequence) != name)
-    return std::nullopt;
+  std::string_view rest = name;
+  const std::uint64_t sequence = take_number<std::uint64_t>(rest).value_or(0);
+  if (sequence == 0 || segment_name(sequence) != name) return std::nullopt;
   return sequence;
 }
 

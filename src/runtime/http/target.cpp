@@ -1,7 +1,8 @@
 #include "runtime/http/target.hpp"
 
 #include <algorithm>
-#include <charconv>
+
+#include "base/text/parse.hpp"
 
 namespace cluster::http {
 namespace {
@@ -11,11 +12,10 @@ std::string percent_decoded(std::string_view text, bool is_form) {
   std::string decoded;
   decoded.reserve(text.size());
   for (std::size_t i = 0; i < text.size(); ++i) {
-    unsigned value = 0;
-    const char* digits = text.data() + i + 1;
-    if (text[i] == '%' && i + 2 < text.size() &&
-        std::from_chars(digits, digits + 2, value, 16).ptr == digits + 2) {
-      decoded += static_cast<char>(value);
+    const bool may_be_escape = text[i] == '%' && i + 2 < text.size();
+    const auto byte = may_be_escape ? to_number<unsigned>(text.substr(i + 1, 2), 16) : std::nullopt;
+    if (byte) {
+      decoded += static_cast<char>(*byte);
       i += 2;
     } else {
       decoded += is_form && text[i] == '+' ? ' ' : text[i];
@@ -27,13 +27,10 @@ std::string percent_decoded(std::string_view text, bool is_form) {
 }  // namespace
 
 std::vector<std::string> parts_of_path(std::string_view target) {
-  target = target.substr(0, target.find('?'));
   std::vector<std::string> parts;
-  while (!target.empty()) {
-    const std::size_t slash = std::min(target.find('/'), target.size());
-    if (slash > 0) parts.push_back(percent_decoded(target.substr(0, slash), false));
-    target.remove_prefix(std::min(slash + 1, target.size()));
-  }
+  for (const std::string_view part :
+       split(target.substr(0, target.find('?')), "/", EmptyFields::drop))
+    parts.push_back(percent_decoded(part, false));
   return parts;
 }
 

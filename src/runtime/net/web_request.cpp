@@ -3,10 +3,10 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 
 #include "base/check.hpp"
+#include "base/text/parse.hpp"
 #include "runtime/net/curl.hpp"
 #include "runtime/net/tls/openssl.hpp"
 
@@ -71,7 +71,7 @@ struct WebTransfers::Transfer {
     if (line.starts_with("HTTP/")) {  // There may have been a redirect, or the answer of a proxy.
       answer = {};
       line.remove_prefix(std::min(line.find(' ') + 1, line.size()));
-      std::from_chars(line.data(), line.data() + line.size(), answer.status);
+      answer.status = take_number<int>(line).value_or(0);
       return true;
     }
     const std::size_t colon = line.find(':');

@@ -13,13 +13,14 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <charconv>
 #include <chrono>
 #include <cstdint>
 #include <list>
 #include <map>
 #include <optional>
 #include <utility>
+
+#include "base/text/parse.hpp"
 
 namespace cluster::dns {
 namespace {
@@ -292,9 +293,7 @@ class TaskServer {
 
 ResolverOptions parse_resolver_options(std::string_view text) {
   ResolverOptions options;
-  while (!text.empty()) {
-    std::string_view value = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(value.size() + 1, text.size()));
+  for (std::string_view value : split(text, "\n")) {
     const std::string_view key = value.substr(0, value.find_first_of(" \t"));
     value.remove_prefix(std::min(value.find_first_not_of(" \t", key.size()), value.size()));
     if (key == "directory") options.directory = value;
@@ -309,8 +308,8 @@ ResolverOptions parse_resolver_options(std::string_view text) {
     if (key == "internal") options.forwards = false;
     constexpr std::string_view timeout = "timeout:";
     if (const std::size_t at = value.rfind(timeout); key == "options" && at != value.npos) {
-      int seconds = 0;
-      std::from_chars(value.data() + at + timeout.size(), value.data() + value.size(), seconds);
+      std::string_view rest = value.substr(at + timeout.size());
+      const int seconds = take_number<int>(rest).value_or(0);
       options.timeout_seconds = std::clamp(seconds, 1, 30);  // The C library has these limits.
     }
     if (key == "nameserver") {

@@ -3,11 +3,11 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
 
+#include "base/text/parse.hpp"
 #include "cluster/project_names.hpp"
 
 namespace cluster::dns {
@@ -151,12 +151,12 @@ void add_srv_records(const std::string& name, std::string_view words, std::strin
                      DnsResponse& response) {
   while (!words.empty()) {
     std::string_view key = take_until(words, ' ');
-    const std::string_view port = take_until(key, ':');
+    std::string_view port = take_until(key, ':');
     const std::string_view project = project_of_name(key);
     ServicePlace place{.target = std::string(unqualified_name(key)) + "."};
     place.target.append(project.empty() ? default_project : project).append(cluster_domains[0]);
     if (!is_encodable(place.target)) continue;
-    std::from_chars(port.data(), port.data() + port.size(), place.port);
+    place.port = take_number<std::uint16_t>(port).value_or(0);
     add_addresses(place.target, find_line(table, key).value_or(""), response.additional);
     response.answers.push_back({.name = name, .ttl = task_ttl, .data = std::move(place)});
   }

@@ -6,13 +6,13 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <chrono>
 #include <cstring>
 #include <thread>
 
 #include "base/files/subprocess.hpp"
 #include "base/files/whole_file.hpp"
+#include "base/text/parse.hpp"
 #include "runtime/net/unix_socket.hpp"
 
 namespace cluster::proxy {
@@ -52,12 +52,9 @@ Result<std::string> read_all(int socket) {
 // Returns the number that follows the first `before`; 0 if there is none.
 long number_of(std::string_view text, std::string_view before) {
   const std::size_t at = text.find(before);
-  long number = 0;
-  if (at != text.npos) {
-    const char* begin = text.data() + at + before.size();
-    std::from_chars(begin, text.data() + text.size(), number);
-  }
-  return number;
+  if (at == text.npos) return 0;
+  text.remove_prefix(at + before.size());
+  return take_number<long>(text).value_or(0);
 }
 
 // Returns the errors in what HAProxy has written: "[ALERT]    (2361) : cannot bind socket". Without

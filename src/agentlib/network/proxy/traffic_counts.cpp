@@ -1,29 +1,18 @@
 #include "agentlib/network/proxy/traffic_counts.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 #include <vector>
 
 #include "agentlib/network/proxy/ipv4.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/project_names.hpp"
 
 namespace cluster::proxy {
 namespace {
 
-std::vector<std::string_view> pieces_of(std::string_view text, std::string_view separators) {
-  std::vector<std::string_view> pieces;
-  while (!text.empty()) {
-    pieces.push_back(text.substr(0, text.find_first_of(separators)));
-    text.remove_prefix(std::min(pieces.back().size() + 1, text.size()));
-  }
-  return pieces;
-}
-
 std::uint64_t count_in(std::string_view text) {
-  std::uint64_t count = 0;
-  std::from_chars(text.data(), text.data() + text.size(), count);
-  return count;
+  return take_number<std::uint64_t>(text).value_or(0);
 }
 
 }  // namespace
@@ -32,8 +21,8 @@ std::uint64_t count_in(std::string_view text) {
 TrafficByName read_haproxy_counters(std::string_view table) {
   constexpr std::size_t section = 0, part = 1, sessions = 7, failed_connections = 13;
   TrafficByName counters;
-  for (const std::string_view line : pieces_of(table, "\n")) {
-    const std::vector<std::string_view> cells = pieces_of(line, ",");
+  for (const std::string_view line : split(table, "\n")) {
+    const std::vector<std::string_view> cells = split(line, ",");
     if (cells.size() <= failed_connections) continue;
     const std::size_t colon = cells[section].rfind(':');  // "db:5432" or "shop:db:5432"
     if (colon == std::string_view::npos) continue;
@@ -49,7 +38,7 @@ TrafficByName read_haproxy_counters(std::string_view table) {
 // "elements = { 198.18.0.1 counter packets 2 bytes 120, ..."
 std::map<std::uint32_t, std::uint64_t> read_kernel_counters(std::string_view listing) {
   std::map<std::uint32_t, std::uint64_t> counters;
-  const std::vector<std::string_view> words = pieces_of(listing, " \t\n,");
+  const std::vector<std::string_view> words = split(listing, " \t\n,");
   for (std::size_t i = 0; i + 3 < words.size(); ++i) {
     if (words[i + 1] != "counter") continue;
     if (const auto address = parse_ipv4(words[i])) counters[*address] = count_in(words[i + 3]);

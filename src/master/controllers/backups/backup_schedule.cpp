@@ -6,6 +6,7 @@
 #include "api/calendar/times.hpp"
 #include "base/field_json.hpp"
 #include "base/reasons/reasons.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::operators {
@@ -84,10 +85,10 @@ Result<S3Variables> parse_s3_credentials(std::string_view text) {
       "AWS_REGION",           "AWS_ENDPOINT_URL",          "AWS_CA_BUNDLE",
       "RCLONE_S3_CHUNK_SIZE", "RCLONE_S3_FORCE_PATH_STYLE"};
   S3Variables variables;
-  for (std::size_t number = 1; !text.empty(); ++number) {
-    const std::size_t size = std::min(text.find('\n'), text.size() - 1) + 1;
-    const std::string_view line = without_spaces(text.substr(0, size));
-    text.remove_prefix(size);
+  std::size_t number = 0;
+  for (const std::string_view written : split(text, "\n")) {
+    ++number;
+    const std::string_view line = without_spaces(written);
     if (line.empty() || line.starts_with('#')) continue;
     const std::string_view name = line.substr(0, line.find('='));
     if (line.size() <= name.size() + 1 || std::ranges::count(names, name) == 0 ||

@@ -1,11 +1,11 @@
 #include "master/controllers/notices/core.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include "api/calendar/times.hpp"
 #include "api/model/host_privileges.hpp"
 #include "base/check.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 #include "master/state/access_objects.hpp"
 
@@ -34,10 +34,8 @@ FailureNotice notice_of(const JobRecord& job) {
 }
 
 // Returns the position with which `notice_of` ends the id.
-std::uint64_t position_in(const std::string& id) {
-  std::uint64_t position = 0;
-  std::from_chars(id.data() + id.rfind('-') + 1, id.data() + id.size(), position);
-  return position;
+std::uint64_t position_in(std::string_view id) {
+  return to_number<std::uint64_t>(id.substr(id.rfind('-') + 1)).value_or(0);
 }
 
 }  // namespace

@@ -1,12 +1,12 @@
 #include "master/operator/changes/instance_table.hpp"
 
-#include <charconv>
 #include <limits>
 #include <memory>
 #include <string_view>
 #include <utility>
 
 #include "api/model/job_network.hpp"
+#include "base/text/parse.hpp"
 #include "master/operator/queries/client_machines.hpp"
 
 namespace cluster::operators {
@@ -177,10 +177,9 @@ void InstanceTable::forget_empty_groups() {
 
 wire::InstanceRows InstanceTable::since(const std::string& cursor) const {
   const std::string own = std::to_string(term_) + "-";
-  std::uint64_t known = 0;
-  if (cursor.starts_with(own)) {
-    std::from_chars(cursor.data() + own.size(), cursor.data() + cursor.size(), known);
-  }
+  std::string_view rest =
+      cursor.starts_with(own) ? std::string_view(cursor).substr(own.size()) : "";
+  const std::uint64_t known = take_number<std::uint64_t>(rest).value_or(0);
   wire::InstanceRows answer{.cursor = cursor_};
   answer.cluster = std::to_string(state_.cluster().value());
   answer.is_change = known >= oldest_ && known <= revision_;

@@ -1,8 +1,9 @@
 #include "master/operator/mirror/mirror_feed.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
+
+#include "base/text/parse.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -36,10 +37,9 @@ void MirrorFeed::stop(const wire::AdminBody& response) {
 }
 
 std::uint64_t MirrorFeed::version_of(const std::string& cursor) const {
-  std::uint64_t version = 0;
-  if (cursor.starts_with(prefix_))
-    std::from_chars(cursor.data() + prefix_.size(), cursor.data() + cursor.size(), version);
-  return version;
+  if (!cursor.starts_with(prefix_)) return 0;
+  std::string_view rest = std::string_view(cursor).substr(prefix_.size());
+  return take_number<std::uint64_t>(rest).value_or(0);
 }
 
 void MirrorFeed::begin_pass() { in_pass_ = std::exchange(arrived_, {}); }

@@ -1,10 +1,10 @@
 #include "node/gateway/web/call.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 #include "cluster/client/json.hpp"
 
+#include "base/text/parse.hpp"
 #include "master/state/access_control.hpp"
 #include "node/gateway/admission.hpp"
 
@@ -74,10 +74,10 @@ Result<wire::ChangeGuard> WebCall::guard() const {
     return Error{Errc::invalid_argument, "an Idempotency-Key has 1 to 255 ASCII characters"};
   }
   if (!wanted.has_revision) return wanted;
-  const std::string_view text = without_quotes(request.header("if-match"));
-  const char* end = text.data() + text.size();
-  const auto [stopped, failure] = std::from_chars(text.data(), end, wanted.revision);
-  if (failure == std::errc() && stopped == end) return wanted;
+  if (const auto revision = to_number<std::uint64_t>(without_quotes(request.header("if-match")))) {
+    wanted.revision = *revision;
+    return wanted;
+  }
   return Error{Errc::invalid_argument,
                "If-Match takes the field `revision` of the object, such as \"17\", or \"0\" if the "
                "object must not exist"};

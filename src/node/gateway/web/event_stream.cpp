@@ -1,9 +1,9 @@
 #include "node/gateway/web/event_stream.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
+#include "base/text/parse.hpp"
 #include "cluster/client/json.hpp"
 #include "master/operator/service.hpp"
 #include "node/gateway/web/response_tables.hpp"
@@ -52,16 +52,12 @@ std::string changes_json(const wire::ChangesAnswer& changes) {
 
 void EventStreams::respond(const WebCall& call) const {
   const std::string wait = call.parameter("wait");
-  int seconds = 0;
-  const char* end = wait.data() + wait.size();
-  const auto [stopped, failure] = std::from_chars(wait.data(), end, seconds);
-  if (!wait.empty() && (failure != std::errc() || stopped != end)) {
-    return call.refuse(Errc::invalid_argument, "wait is a number of seconds");
-  }
+  const std::optional<int> seconds = wait.empty() ? 0 : to_number<int>(wait);
+  if (!seconds) return call.refuse(Errc::invalid_argument, "wait is a number of seconds");
   parts_.operators.handle(
       call.request_for(
           wire::GetChanges{.cursor = call.parameter("cursor"),
-                           .wait = std::chrono::seconds(std::clamp(seconds, 0, change_wait_max))}),
+                           .wait = std::chrono::seconds(std::clamp(*seconds, 0, change_wait_max))}),
       [call](const wire::AdminBody& answer) {
         if (const auto* changes = answer.get_if<wire::ChangesAnswer>()) {
           return call.respond(changes_json(*changes));

@@ -5,6 +5,8 @@
 #include <limits>
 #include <set>
 #include <utility>
+
+#include "base/text/parse.hpp"
 #include "node/gateway/web/response_tables.hpp"
 
 namespace cluster::gateway {
@@ -29,13 +31,8 @@ constexpr double no_value = std::numeric_limits<double>::quiet_NaN();
 const char* name_of(Metric::Kind kind) { return kind == Metric::Kind::gauge ? "gauge" : "counter"; }
 
 std::set<std::string, std::less<>> names_in(std::string_view text) {
-  std::set<std::string, std::less<>> names;
-  while (!text.empty()) {
-    const std::size_t comma = std::min(text.find(','), text.size());
-    if (comma > 0) names.emplace(text.substr(0, comma));
-    text.remove_prefix(std::min(comma + 1, text.size()));
-  }
-  return names;
+  const auto names = split<std::string>(text, ",", EmptyFields::drop);
+  return {names.begin(), names.end()};
 }
 
 const FieldTable<HistoryResponse::Series>& metric_series_table() {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/field_json.hpp"
+#include "base/text/parse.hpp"
 #include "node/gateway/option_names.hpp"
 #include "node/gateway/web/calls/arguments.hpp"
 #include "node/gateway/web/routes/route_table.hpp"
@@ -174,13 +175,7 @@ Result<WebChange> change_of_route(const WebRoute& route, const WebCall& call,
 }  // namespace
 
 std::vector<std::string> route_words(std::string_view text, char separator) {
-  std::vector<std::string> words;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find(separator), text.size());
-    if (end > 0) words.emplace_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return words;
+  return split<std::string>(text, {&separator, 1}, EmptyFields::drop);
 }
 
 std::span<const WebRoute> web_routes() {

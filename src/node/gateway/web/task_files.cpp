@@ -1,10 +1,10 @@
 #include "node/gateway/web/task_files.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "api/wire/monitor_messages.hpp"
+#include "base/text/parse.hpp"
 #include "master/agent_token.hpp"
 #include "master/driver.hpp"
 #include "master/operator/queries/task_query.hpp"
@@ -34,11 +34,7 @@ constexpr Duration patience = std::chrono::seconds(5);
 
 std::optional<std::int64_t> number_in(const WebCall& call, const char* name) {
   const std::string text = call.parameter(name);
-  if (text.empty()) return 0;
-  std::int64_t number = 0;
-  const char* end = text.data() + text.size();
-  const auto [stopped, failure] = std::from_chars(text.data(), end, number);
-  return failure == std::errc() && stopped == end ? std::optional(number) : std::nullopt;
+  return text.empty() ? 0 : to_number<std::int64_t>(text);
 }
 
 bool continues_character(char c) { return (static_cast<unsigned char>(c) & 0xc0) == 0x80; }

@@ -4,8 +4,7 @@
 #include <openssl/tls1.h>
 #include <openssl/x509v3.h>
 
-#include <charconv>
-
+#include "base/text/parse.hpp"
 #include "runtime/net/tls/openssl.hpp"
 #include "runtime/peer_names.hpp"
 
@@ -31,10 +30,8 @@ std::string address_text(const ASN1_OCTET_STRING* address) {
 NodeId member_of(ByteView name) {
   if (!name.starts_with(member_prefix)) return {};
   name.remove_prefix(member_prefix.size());
-  std::uint64_t id = 0;
-  auto [end, failure] = std::from_chars(name.data(), name.data() + name.size(), id);
-  bool is_whole = failure == std::errc{} && end == name.data() + name.size();
-  return is_whole && std::to_string(id) == name ? NodeId(id) : NodeId();
+  const std::uint64_t id = to_number<std::uint64_t>(name).value_or(0);
+  return std::to_string(id) == name ? NodeId(id) : NodeId();
 }
 
 std::string list_of(const std::vector<std::string>& names) {

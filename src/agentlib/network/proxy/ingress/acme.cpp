@@ -1,6 +1,5 @@
 #include "agentlib/network/proxy/ingress/acme.hpp"
 
-#include <charconv>
 #include <chrono>
 #include <cstring>
 #include <filesystem>
@@ -11,6 +10,7 @@
 #include "base/bytes/sha256.hpp"
 #include "base/files/whole_file.hpp"
 #include "base/files/worker.hpp"
+#include "base/text/parse.hpp"
 #include "runtime/net/tls/account_key.hpp"
 
 namespace cluster::proxy {
@@ -158,8 +158,8 @@ Result<AcmeHost> Acme::load_host(const std::string& name) {
   const auto attempts = fetch(wire::acme_orders + name);
   if (!attempts) return attempts.error();
   if ((*attempts)->revision == 0) return host;
-  const std::string& count = (*attempts)->value;
-  std::from_chars(count.data(), count.data() + count.size(), host.attempts);
+  std::string_view count = (*attempts)->value;
+  host.attempts = take_number<std::uint32_t>(count).value_or(0);
   host.attempted_at = entries_[prefix_ + wire::acme_orders + name].set_at;
   return host;
 }

@@ -2,9 +2,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
+#include "base/text/parse.hpp"
 #include "cluster/credentials.hpp"
 #include "cluster/formation.hpp"
 #include "cluster/members.hpp"
@@ -85,21 +85,15 @@ Result<Formation> formation_of(const FoundingValues& founding, const std::string
 
 Result<std::vector<Peer>> parse_members(const std::string& option, std::string_view text) {
   std::vector<Peer> members;
-  for (std::size_t at = 0; at <= text.size();) {
-    auto comma = std::min(text.find(',', at), text.size());
-    std::string_view entry = text.substr(at, comma - at);
-    at = comma + 1;
+  for (const std::string_view entry : split(text, ",")) {
     auto wrong = [&](const std::string& what) {
       return Error{Errc::invalid_argument,
                    fmt::format("{}: '{}': {}; write ID=HOST:PORT", option, entry, what)};
     };
     auto equals = entry.find('=');
     if (equals == std::string_view::npos) return wrong("the id is missing");
-    std::uint64_t id = 0;
-    auto [end, failure] = std::from_chars(entry.data(), entry.data() + equals, id);
-    if (failure != std::errc{} || end != entry.data() + equals || id == 0) {
-      return wrong("an id is a number from 1 on");
-    }
+    const std::uint64_t id = to_number<std::uint64_t>(entry.substr(0, equals)).value_or(0);
+    if (id == 0) return wrong("an id is a number from 1 on");
     auto endpoint = parse_endpoint(entry.substr(equals + 1));
     if (!endpoint) return Error{Errc::invalid_argument, option + ": " + endpoint.error().context};
     if (endpoint->port == 0) return wrong("a member's port cannot be 0");

@@ -1,7 +1,11 @@
 #include "node/gateway/web/lists/selection.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <array>
-#include <charconv>
+
+#include "base/text/parse.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -18,16 +22,6 @@ char small(char c) { return small_letters[static_cast<unsigned char>(c)]; }
 
 Error wrong(std::string what) { return {Errc::invalid_argument, std::move(what)}; }
 
-std::vector<std::string> parts_of(std::string_view text) {
-  std::vector<std::string> parts;
-  while (true) {
-    const std::size_t comma = std::min(text.find(','), text.size());
-    parts.emplace_back(text.substr(0, comma));
-    if (comma == text.size()) return parts;
-    text.remove_prefix(comma + 1);
-  }
-}
-
 std::optional<std::size_t> column_named(const std::vector<std::string_view>& columns,
                                         std::string_view name) {
   const auto found = std::ranges::find(columns, name);
@@ -36,20 +30,16 @@ std::optional<std::size_t> column_named(const std::vector<std::string_view>& col
 }
 
 Error no_column(std::string_view name, const std::vector<std::string_view>& columns) {
-  std::string known;
-  for (std::string_view column : columns)
-    known += (known.empty() ? "" : ", ") + std::string(column);
-  return wrong("this list has no field '" + std::string(name) + "'; it has " + known);
+  return wrong(
+      fmt::format("this list has no field '{}'; it has {}", name, fmt::join(columns, ", ")));
 }
 
 Result<std::size_t> number_in(const std::string& name, const std::string& text, std::size_t most) {
-  std::size_t number = 0;
-  const char* end = text.data() + text.size();
-  const auto [stopped, failure] = std::from_chars(text.data(), end, number);
-  if (failure != std::errc() || stopped != end || number > most) {
+  const auto number = to_number<std::size_t>(text);
+  if (!number || *number > most) {
     return wrong(name + " is a number from 0 to " + std::to_string(most) + ", not '" + text + "'");
   }
-  return number;
+  return *number;
 }
 
 }  // namespace
@@ -72,14 +62,14 @@ Result<Selection> read_selection(const std::map<std::string, std::string>& param
       wanted.order = column_named(columns, value);
       if (!wanted.order) return no_column(value, columns);
     } else if (name == "fields") {
-      wanted.fields = parts_of(value);
+      wanted.fields = split<std::string>(value, ",");
       for (const std::string& field : wanted.fields) {
         if (!column_named(columns, field)) return no_column(field, columns);
       }
     } else if (!name.starts_with('_')) {  // Clients add these to bypass caches.
       const auto column = column_named(columns, name);
       if (!column) return no_column(name, columns);
-      wanted.filters.push_back({.column = *column, .values = parts_of(value)});
+      wanted.filters.push_back({.column = *column, .values = split<std::string>(value, ",")});
     }
   }
   return wanted;
@@ -102,10 +92,7 @@ bool is_equal(const FieldValue& value, const std::string& wanted) {
   if (const auto* text = std::get_if<std::string_view>(&value)) return *text == wanted;
   const auto* number = std::get_if<double>(&value);
   if (number == nullptr) return wanted.empty();
-  double other = 0;
-  const char* end = wanted.data() + wanted.size();
-  const auto [stopped, failure] = std::from_chars(wanted.data(), end, other);
-  return failure == std::errc() && stopped == end && other == *number;
+  return to_number<double>(wanted) == *number;
 }
 
 bool comes_before(const FieldValue& a, const FieldValue& b, bool is_descending) {
