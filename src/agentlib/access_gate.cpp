@@ -19,8 +19,6 @@ constexpr Duration answer_time_max = std::chrono::seconds(5);
 constexpr std::size_t known_max = 1000;
 constexpr std::size_t unconfirmed_reports_max = 5000;
 constexpr std::size_t access_query_size_max = 16u << 10;
-constexpr const char* undecided_refusal =
-    "this agent cannot ask the leading master for your permissions: ";
 
 std::string key_of(const wire::AccessQuery& question) {
   std::string key(to_string(question.right));
@@ -55,27 +53,17 @@ void AccessGate::check(const Caller& caller, Right right, const TaskKey& task,
   check(std::move(question), std::move(on_verdict));
 }
 
-bool AccessGate::is_undecided(const std::string& refusal) {
-  return refusal.starts_with(undecided_refusal);
-}
-
-void AccessGate::check(wire::AccessQuery question, OnVerdict on_verdict) {
-  decide(std::move(question), [done = std::move(on_verdict)](const wire::AccessVerdict& verdict) {
-    done(verdict.refusal);
-  });
-}
-
-void AccessGate::check_image_upload(const Caller& caller, OnWholeVerdict on_verdict) {
+void AccessGate::check_image_upload(const Caller& caller, OnVerdict on_verdict) {
   wire::AccessQuery question{.right = Right::run,
                              .caller = caller,
                              .framework = {},
                              .task = {},
                              .is_filter = true,
                              .wants_image_allowance = true};
-  decide(std::move(question), std::move(on_verdict));
+  check(std::move(question), std::move(on_verdict));
 }
 
-void AccessGate::decide(wire::AccessQuery question, OnWholeVerdict on_verdict) {
+void AccessGate::check(wire::AccessQuery question, OnVerdict on_verdict) {
   const Caller& caller = question.caller;
   if (std::string why = refusal_of_removed(caller, removed_members_); !why.empty()) {
     return on_verdict({.refusal = std::move(why)});
@@ -98,7 +86,7 @@ void AccessGate::decide(wire::AccessQuery question, OnWholeVerdict on_verdict) {
 
 // The masters know only who has the task's id now, and its files may be those of an earlier job.
 void AccessGate::ask_with_stored_role(wire::AccessQuery question, bool must_verify,
-                                      OnWholeVerdict on_verdict) {
+                                      OnVerdict on_verdict) {
   auto next =
       lifeline_.guard([this, must_verify, done = std::move(on_verdict)](
                           const wire::AccessQuery& complete) { ask(complete, must_verify, done); });
@@ -110,7 +98,7 @@ void AccessGate::ask_with_stored_role(wire::AccessQuery question, bool must_veri
   });
 }
 
-void AccessGate::ask(wire::AccessQuery question, bool must_verify, OnWholeVerdict on_verdict) {
+void AccessGate::ask(wire::AccessQuery question, bool must_verify, OnVerdict on_verdict) {
   question.id = last_id_ + 1;
   const std::string key = key_of(question);
   // Strangers get this far. They must not fill the cache, or break the session with the leader.
@@ -121,7 +109,7 @@ void AccessGate::ask(wire::AccessQuery question, bool must_verify, OnWholeVerdic
     return on_verdict({.refusal = known->second.refusal});
   }
   if (!master_.ask(question) && !waits_for_next_leader(must_verify))
-    return on_verdict({.refusal = decide_alone(must_verify)});
+    return on_verdict(decide_alone(must_verify));
   if (!must_verify && admits_owner()) {
     ++last_id_;
     remember(key, "");
@@ -138,19 +126,22 @@ void AccessGate::check_all(std::vector<wire::AccessQuery> queries,
                            std::function<void(const Result<Refusals>&)> on_checked) {
   if (queries.empty()) return on_checked(Refusals());
   struct Verdicts {
-    Refusals refusals;
+    std::vector<Verdict> all;
     std::size_t missing;
     std::function<void(const Result<Refusals>&)> on_complete;
   };
   const auto verdicts = std::make_shared<Verdicts>(
-      Verdicts{Refusals(queries.size()), queries.size(), std::move(on_checked)});
+      Verdicts{std::vector<Verdict>(queries.size()), queries.size(), std::move(on_checked)});
   for (std::size_t i = 0; i < queries.size(); ++i) {
-    check(std::move(queries[i]), [verdicts, i](std::string refusal) {
-      verdicts->refusals[i] = std::move(refusal);
+    check(std::move(queries[i]), [verdicts, i](const Verdict& verdict) {
+      verdicts->all[i] = verdict;
       if (--verdicts->missing > 0) return;
-      const auto undecided = std::ranges::find_if(verdicts->refusals, is_undecided);
-      if (undecided == verdicts->refusals.end()) return verdicts->on_complete(verdicts->refusals);
-      verdicts->on_complete(Error{Errc::unreachable, *undecided});
+      Refusals refusals;
+      for (const Verdict& one : verdicts->all) {
+        if (one.is_undecided) return verdicts->on_complete(Error{Errc::unreachable, one.refusal});
+        refusals.push_back(one.refusal);
+      }
+      verdicts->on_complete(std::move(refusals));
     });
   }
 }
@@ -184,7 +175,7 @@ void AccessGate::on_registration(bool is_registered) {
 
 bool AccessGate::waits_for_next_leader(bool must_verify) const {
   return host_.now() < failover_until_ && open_.size() < known_max &&
-         !decide_alone(must_verify).empty();
+         !decide_alone(must_verify).is_allowed();
 }
 
 void AccessGate::on_verdict(const wire::AccessVerdict& verdict) {
@@ -210,11 +201,13 @@ void AccessGate::remember(const std::string& key, const std::string& refusal) {
   known_[key] = {.refusal = refusal, .until = host_.now() + verdict_lifetime};
 }
 
-std::string AccessGate::decide_alone(bool must_verify) const {
-  if (has_grants_ == false && !must_verify) return "";
+AccessGate::Verdict AccessGate::decide_alone(bool must_verify) const {
+  if (has_grants_ == false && !must_verify) return {};
   const std::string problem = master_.problem();
-  return undecided_refusal + (problem.empty() ? "the master does not answer" : problem) +
-         "; restore its connection to the masters, and try again";
+  return {.refusal = "this agent cannot ask the leading master for your permissions: " +
+                     (problem.empty() ? "the master does not answer" : problem) +
+                     "; restore its connection to the masters, and try again",
+          .is_undecided = true};
 }
 
 // Answers the questions whose time ends by then without the master.
@@ -225,7 +218,7 @@ void AccessGate::give_up(Time asked_until) {
     open = open_.erase(open);
   }
   set_alarm();
-  for (const Open& open : waiting) open.on_verdict({.refusal = decide_alone(open.must_verify)});
+  for (const Open& open : waiting) open.on_verdict(decide_alone(open.must_verify));
 }
 
 void AccessGate::set_alarm() {

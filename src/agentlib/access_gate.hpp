@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "api/model/access.hpp"
+#include "api/model/image_allowance.hpp"
 #include "api/model/task_key.hpp"
 #include "api/wire/agent_messages.hpp"
 #include "runtime/host.hpp"
@@ -32,8 +33,14 @@ class AccessGate {
     // "" if there is one.
     std::function<std::string()> problem;
   };
-  // Gets the reason for a refusal; "": it is allowed.
-  using OnVerdict = std::function<void(std::string refusal)>;
+  struct Verdict {
+    std::string refusal;               // Empty: it is allowed.
+    bool is_undecided = false;         // The caller is refused only because no master has answered.
+    ImageAllowance image_allowance{};  // Only for `check_image_upload`.
+
+    bool is_allowed() const { return refusal.empty(); }
+  };
+  using OnVerdict = std::function<void(const Verdict&)>;
 
   // With a directory, the output of a job's task is judged by the role that is stored there.
   AccessGate(runtime::Host&, Master, std::vector<NodeId> removed_members = {},
@@ -44,14 +51,11 @@ class AccessGate {
   void check(const Caller&, Right, const TaskKey& task, OnVerdict on_verdict);
   void check(wire::AccessQuery, OnVerdict on_verdict);  // The gate sets the id.
   // Yields a verdict with a refusal or an image allowance. It is never a remembered one.
-  using OnWholeVerdict = std::function<void(const wire::AccessVerdict&)>;
-  void check_image_upload(const Caller&, OnWholeVerdict);
+  void check_image_upload(const Caller&, OnVerdict);
   // Yields a refusal or "" for each query. Fails with `unreachable` if no master decides one.
   using Refusals = std::vector<std::string>;
   void check_all(std::vector<wire::AccessQuery>, std::function<void(const Result<Refusals>&)>);
   bool has_grants() const { return has_grants_.value_or(false); }
-  // True if the caller was refused only because no master has answered.
-  static bool is_undecided(const std::string& refusal);
   // Sends the `change` of an admitted request to the audit trail, without waiting. It is repeated
   // after each registration until a leader confirms it, unless too many are unconfirmed.
   void report(wire::AccessQuery);
@@ -64,7 +68,7 @@ class AccessGate {
   struct Open {
     wire::AccessQuery question;
     Time until{};
-    OnWholeVerdict on_verdict;
+    OnVerdict on_verdict;
     bool must_verify = false;  // The caller is not known to be an owner.
   };
   struct Known {
@@ -72,12 +76,11 @@ class AccessGate {
     Time until{};
   };
 
-  void decide(wire::AccessQuery, OnWholeVerdict);
-  void ask_with_stored_role(wire::AccessQuery, bool must_verify, OnWholeVerdict);
-  void ask(wire::AccessQuery, bool must_verify, OnWholeVerdict);
+  void ask_with_stored_role(wire::AccessQuery, bool must_verify, OnVerdict);
+  void ask(wire::AccessQuery, bool must_verify, OnVerdict);
   bool admits_owner() const { return is_told_ && has_grants_ == false; }
   bool waits_for_next_leader(bool must_verify) const;
-  std::string decide_alone(bool must_verify) const;
+  Verdict decide_alone(bool must_verify) const;
   void remember(const std::string& key, const std::string& refusal);
   void give_up(Time asked_until);
   void set_alarm();

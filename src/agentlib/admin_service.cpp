@@ -137,23 +137,25 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
                           .enters_task = need.enters_task,
                           .is_reported = need.is_reported};
   const bool needs_host = start != nullptr && is_privileged_exec(*start);
-  auto on_verdict = lifeline_.guard([this, session, is_new, report, caller, id = decoded->id,
-                                     body = std::move(decoded->body)](const std::string& refusal) {
-    if (!sessions_.contains(session)) return;
-    if (refusal.empty()) {
-      report();
-      return serve_admitted(session, id, caller, body);
-    }
-    if (is_new) started_[session].erase(body.get<wire::StartExec>().session);
-    answer(session, id, wire::Failure{reasons::denial_error(refusal)});
-  });
+  auto on_verdict =
+      lifeline_.guard([this, session, is_new, report, caller, id = decoded->id,
+                       body = std::move(decoded->body)](const AccessGate::Verdict& verdict) {
+        if (!sessions_.contains(session)) return;
+        if (verdict.is_allowed()) {
+          report();
+          return serve_admitted(session, id, caller, body);
+        }
+        if (is_new) started_[session].erase(body.get<wire::StartExec>().session);
+        answer(session, id, wire::Failure{reasons::denial_error(verdict.refusal)});
+      });
   if (!needs_host) return gate_.check(std::move(query), std::move(on_verdict));
   wire::AccessQuery for_host = query;
   for_host.right = Right::host;
-  gate_.check(std::move(for_host),
-              lifeline_.guard([this, query, on_verdict](const std::string& refusal) mutable {
-                refusal.empty() ? gate_.check(query, on_verdict) : on_verdict(refusal);
-              }));
+  gate_.check(
+      std::move(for_host),
+      lifeline_.guard([this, query, on_verdict](const AccessGate::Verdict& verdict) mutable {
+        verdict.is_allowed() ? gate_.check(query, on_verdict) : on_verdict(verdict);
+      }));
 }
 
 void AdminService::serve_admitted(runtime::SessionId session, std::uint64_t id,
@@ -161,9 +163,9 @@ void AdminService::serve_admitted(runtime::SessionId session, std::uint64_t id,
   if (images_ == nullptr || !gate_.has_grants() || !body.is<wire::PutImageBlob, wire::KeepImage>())
     return serve(session, id, body);
   questions_ += 1;
-  auto upload = [this, session, id, body](const wire::AccessVerdict& verdict) {
+  auto upload = [this, session, id, body](const AccessGate::Verdict& verdict) {
     if (!sessions_.contains(session)) return;
-    if (!verdict.refusal.empty())
+    if (!verdict.is_allowed())
       return answer(session, id, wire::Failure{reasons::denial_error(verdict.refusal)});
     images_->serve_upload(body, verdict.image_allowance, answerer(session, id));
   };

@@ -84,9 +84,9 @@ void OwnedRequests::authorise(const Caller& caller, const wire::AdminBody& reque
   query.is_filter = true;
   // One query is enough for a caller who has the permission for the whole cluster.
   gate_.check(query, lifeline_.guard([this, query, request, is_list, serve,
-                                      answer](const std::string& refusal) {
-    if (refusal.empty()) return serve(answer);
-    if (AccessGate::is_undecided(refusal)) return answer(reasons::denial_error(refusal));
+                                      answer](const AccessGate::Verdict& verdict) {
+    if (verdict.is_allowed()) return serve(answer);
+    if (verdict.is_undecided) return answer(reasons::denial_error(verdict.refusal));
     if (is_list) return authorise_list(query, request, serve, answer);
     authorise_change(query, request, serve, answer);
   }));
@@ -102,8 +102,8 @@ void OwnedRequests::authorise_list(wire::AccessQuery query, const wire::AdminBod
   // A master that knows no owners of volumes refuses this, so their list never looks empty.
   (request.is<wire::GetUsage>() ? query.job : query.stored_volume) = wire::any_job;
   query.is_filter = false;
-  gate_.check(std::move(query), [serve, answer, filtered](const std::string& refusal) {
-    refusal.empty() ? serve(filtered) : answer(reasons::denial_error(refusal));
+  gate_.check(std::move(query), [serve, answer, filtered](const AccessGate::Verdict& verdict) {
+    verdict.is_allowed() ? serve(filtered) : answer(reasons::denial_error(verdict.refusal));
   });
 }
 

@@ -12,8 +12,11 @@
 namespace cluster::gateway {
 namespace {
 
-HttpResponse denial_response(const Caller& sender, const std::string& why) {
-  if (agentlib::AccessGate::is_undecided(why)) return refusal(503, why);
+using AccessVerdict = agentlib::AccessGate::Verdict;
+
+HttpResponse denial_response(const Caller& sender, const AccessVerdict& verdict) {
+  const std::string& why = verdict.refusal;
+  if (verdict.is_undecided) return refusal(503, why);
   const bool is_identified = sender.token.empty()
                                  ? !sender.name.empty()
                                  : reasons::denial_error(why).reason == reasons::missing_right;
@@ -52,8 +55,8 @@ void AgentAccess::require(const wire::AccessQuery& query, const Reply& reply,
                               "'Authorization: Bearer TOKEN'"));
   }
   gate_.check(query, lifeline_.guard([this, query, reply,
-                                      then = std::move(on_admitted)](const std::string& why) {
-    if (!why.empty()) return reply->respond(denial_response(query.caller, why));
+                                      then = std::move(on_admitted)](const AccessVerdict& verdict) {
+    if (!verdict.is_allowed()) return reply->respond(denial_response(query.caller, verdict));
     then(guard_output(query, reply));
   }));
 }
@@ -63,13 +66,13 @@ void AgentAccess::require_task(const wire::AccessQuery& query, std::string missi
   const HttpResponse not_found = refusal(404, std::move(missing));
   if (query.framework.empty() || query.task.empty()) return reply->respond(not_found);
   auto on_verdict = [this, query, not_found, reply,
-                     then = std::move(on_admitted)](const std::string& why) {
-    if (why.empty()) return then(guard_output(query, reply));
-    const HttpResponse denial = denial_response(query.caller, why);
+                     then = std::move(on_admitted)](const AccessVerdict& verdict) {
+    if (verdict.is_allowed()) return then(guard_output(query, reply));
+    const HttpResponse denial = denial_response(query.caller, verdict);
     if (denial.status != 403) return reply->respond(denial);
     gate_.check(visibility_query(query.caller, {query.framework, query.task}),
-                [denial, not_found, reply](const std::string& why_hidden) {
-                  reply->respond(why_hidden.empty() ? denial : not_found);
+                [denial, not_found, reply](const AccessVerdict& visible) {
+                  reply->respond(visible.is_allowed() ? denial : not_found);
                 });
   };
   gate_.check(query, lifeline_.guard(std::move(on_verdict)));
@@ -78,8 +81,8 @@ void AgentAccess::require_task(const wire::AccessQuery& query, std::string missi
 // While no master answers, the stream stays open, so that a failover kills no shell.
 void AgentAccess::end_on_refusal(const wire::AccessQuery& query, std::weak_ptr<void> stream,
                                  std::function<void()> end) {
-  auto on_verdict = lifeline_.guard([close = std::move(end)](const std::string& why) {
-    if (!why.empty() && !agentlib::AccessGate::is_undecided(why)) close();
+  auto on_verdict = lifeline_.guard([close = std::move(end)](const AccessVerdict& verdict) {
+    if (!verdict.is_allowed() && !verdict.is_undecided) close();
   });
   streams_.add(std::move(stream), [this, query, on_verdict] { gate_.check(query, on_verdict); });
 }
@@ -91,8 +94,8 @@ void AgentAccess::select_visible(const Caller& sender, std::set<TaskKey> tasks, 
   });
   // One query is enough for a caller who has the permission for the whole cluster.
   auto on_verdict = [this, sender, select, all = std::move(tasks),
-                     then = std::move(on_visible)](const std::string& why) {
-    if (why.empty()) return then(all);
+                     then = std::move(on_visible)](const AccessVerdict& verdict) {
+    if (verdict.is_allowed()) return then(all);
     host_.post_disk([&host = host_, directory = directory_, sender, select, all] {
       host.post([next = select, groups = group_tasks(directory, sender, all)]() mutable {
         next(groups);

@@ -38,7 +38,8 @@ struct GateWorld {
   // Returns a string that gets the refusal.
   std::shared_ptr<std::string> check(const Caller& caller, Right right = Right::output) {
     auto refusal = std::make_shared<std::string>(not_decided);
-    gate.check(caller, right, key_of("t"), [refusal](const std::string& why) { *refusal = why; });
+    gate.check(caller, right, key_of("t"),
+               [refusal](const AccessGate::Verdict& verdict) { *refusal = verdict.refusal; });
     return refusal;
   }
   void answer(bool is_enforced, std::string refusal = "") {
@@ -72,7 +73,7 @@ TEST_CASE("an agent asks its master about a caller once in a while", "[agentlib]
     // An agent that copies files for a task is judged on its own.
     wire::AccessQuery for_reader = world.questions[0];
     for_reader.reader = TaskId("reader");
-    world.gate.check(for_reader, [](const std::string&) {});
+    world.gate.check(for_reader, [](const AccessGate::Verdict&) {});
     REQUIRE(world.questions.size() == 2);
     CHECK(world.questions[1].reader == TaskId("reader"));
     const auto other = world.check(bob, Right::exec);
@@ -199,7 +200,11 @@ TEST_CASE("without grants, tasks and clients without a certificate still need th
     CHECK(verified->empty());
 
     world.has_master = false;
-    CHECK(AccessGate::is_undecided(*world.check(caller, Right::kill)));
+    bool is_undecided = false;
+    world.gate.check(caller, Right::kill, key_of("t"), [&](const AccessGate::Verdict& verdict) {
+      is_undecided = verdict.is_undecided && !verdict.is_allowed();
+    });
+    CHECK(is_undecided);
   });
 }
 
