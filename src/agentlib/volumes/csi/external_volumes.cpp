@@ -27,7 +27,6 @@ namespace cluster::agentlib {
 namespace {
 
 constexpr Duration csi_pause_max = std::chrono::seconds(10);
-constexpr std::string_view unreleased_prefix = "its task cannot end before it is released: ";
 
 Error csi_cancelled() { return {Errc::cancelled, "the work on the volume was cancelled"}; }
 
@@ -209,11 +208,12 @@ Result<void> ExternalVolumes::release_once(const std::string& name) {
   if (done) {
     std::lock_guard lock(mutex_);
     // The reason why a task could not use the volume stays.
-    if (volume->problem.starts_with(unreleased_prefix)) volume->problem.clear();
+    if (std::exchange(volume->is_unreleased, false)) volume->problem.clear();
     return {};
   }
-  return note(name, *volume,
-              Error{done.error().code, std::string(unreleased_prefix) + done.error().context});
+  const Error unreleased{done.error().code,
+                         "its task cannot end before it is released: " + done.error().context};
+  return note(name, *volume, unreleased, /*is_release=*/true);
 }
 
 std::vector<wire::VolumeRow> ExternalVolumes::list() {
@@ -372,10 +372,12 @@ Result<void> ExternalVolumes::save(const std::string& name, Volume& volume,
 }
 
 // Keeps a failure for `list`, and logs it once.
-Result<void> ExternalVolumes::note(const std::string& name, Volume& volume, Result<void> outcome) {
+Result<void> ExternalVolumes::note(const std::string& name, Volume& volume, Result<void> outcome,
+                                   bool is_release) {
   if (closing_.stop_requested() && !outcome) return csi_cancelled();
   const std::string problem = outcome ? "" : outcome.error().context;
   std::lock_guard lock(mutex_);
+  volume.is_unreleased = is_release;
   if (std::exchange(volume.problem, problem) != problem && !outcome) {
     logger_.warning("an external volume has a problem", "volume", name, "what", problem);
   }

@@ -83,6 +83,7 @@ class ExternalVolumes final : public ExternalStorage,
     bool is_damaged = false;  // Its record cannot be read.
     bool is_busy = false;     // A worker has its turn.
     std::string problem{};
+    bool is_unreleased = false;  // `problem` is that it could not be released.
   };
   using Turn = std::shared_ptr<Volume>;  // Its holder alone may change the volume's record.
 
@@ -94,7 +95,8 @@ class ExternalVolumes final : public ExternalStorage,
   Result<void> release_once(const std::string& name);
   void measure(std::vector<wire::VolumeRow>& rows);
   Result<void> save(const std::string& name, Volume& volume, const VolumeRecord& record);
-  Result<void> note(const std::string& name, Volume& volume, Result<void> outcome);
+  Result<void> note(const std::string& name, Volume& volume, Result<void> outcome,
+                    bool is_release = false);
   void add_user(const TaskKey& key, const TaskSettings& settings);  // Needs the lock.
   std::uint32_t users_of(const std::string& name) const;            // Needs the lock.
   std::string directory_of(const std::string& name) const;
