@@ -68,7 +68,8 @@ const std::vector<std::string>& task_keys() {
 // Reads the file's tables.
 class JobReader : public TomlReader {
  public:
-  JobReader(std::string_view file_name, JobUse use) : TomlReader(file_name), use_(use) {}
+  JobReader(std::string_view file_name, JobUse use, std::optional<JsonKeys> json_keys)
+      : TomlReader(file_name, std::move(json_keys)), use_(use) {}
 
   // Replaces the parameters in all texts of the file. Called before `read`.
   Result<void> use_parameters(toml::table& root, const ParameterValues& given) {
@@ -585,9 +586,9 @@ class JobReader : public TomlReader {
 
 // Suggests the usual correction for a syntax error at this place. The text is appended to the
 // error.
-std::string advice_for(std::string_view problem, std::string_view text,
+std::string advice_for(std::string_view toml_description, std::string_view text,
                        const toml::source_position& at) {
-  if (problem.find("parsing time") != problem.npos) return "; put a time in double quotes";
+  if (toml_description.contains("parsing time")) return "; put a time in double quotes";
   for (toml::source_index line = 1; line < at.line; ++line) {
     text.remove_prefix(std::min(text.find('\n'), text.size() - 1) + 1);
   }
@@ -637,8 +638,17 @@ Result<JobFile> parse_job_file(std::string_view bytes, std::string_view file_nam
   if (!text) {
     return Error{text.error().code, std::string(file_name) + ":" + text.error().context};
   }
-  if (is_json_job(*text)) return parse_json_job(*text, file_name, use, parameters);
-  JobReader reader(file_name, use);
+  std::optional<JsonKeys> json_keys;
+  if (is_json_job(*text)) {
+    auto converted = toml_of_json_job(*text);
+    if (!converted) {
+      return Error{Errc::invalid_argument,
+                   std::string(file_name) + ": " + converted.error().context};
+    }
+    *text = std::move(converted->toml);
+    json_keys = std::move(converted->keys);
+  }
+  JobReader reader(file_name, use, std::move(json_keys));
   auto parsed = parse_toml(*text, file_name);
   if (!parsed) {
     const toml::source_position at = parsed.error().source().begin;

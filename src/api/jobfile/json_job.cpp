@@ -1,7 +1,5 @@
 #include "api/jobfile/json_job.hpp"
 
-#include <algorithm>
-#include <charconv>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -51,18 +49,6 @@ Result<Json> parse(std::string_view text) {
   return Error{Errc::invalid_argument, place == why.npos ? why : why.substr(place)};
 }
 
-// Reads "LINE:COLUMN: " and removes it.
-std::pair<std::size_t, std::size_t> take_place(std::string_view& text) {
-  std::pair<std::size_t, std::size_t> place;
-  for (std::size_t* number : {&place.first, &place.second}) {
-    const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), *number);
-    if (failure != std::errc() || end == text.data() + text.size() || *end != ':') return {};
-    text.remove_prefix(static_cast<std::size_t>(end - text.data()) + 1);
-  }
-  text.remove_prefix(std::min<std::size_t>(text.size(), 1));
-  return place;
-}
-
 }  // namespace
 
 bool is_json_job(std::string_view text) {
@@ -70,34 +56,21 @@ bool is_json_job(std::string_view text) {
   return first != std::string_view::npos && text[first] == '{';
 }
 
-Result<JobFile> parse_json_job(std::string_view json, std::string_view file_name, JobUse use,
-                               const ParameterValues& parameters) {
-  const std::string name(file_name);
-  const auto wrong = [&](const std::string& what) {
-    return Error{Errc::invalid_argument, name + ": " + what};
-  };
+Result<JsonAsToml> toml_of_json_job(std::string_view json) {
   const auto document = parse(json);
-  if (!document) return wrong(document.error().context);
+  if (!document) return document.error();
   std::string toml;
-  std::vector<std::string> keys;  // Each has a line of its own.
+  std::vector<std::string> keys;
   for (const auto& [key, value] : document->items()) {
     keys.push_back(toml_of_value(key));
     toml += keys.back() + " = ";
     if (!append_toml(value, 0, toml)) {
-      return wrong("the value of " + keys.back() + " contains null, or too many levels");
+      return Error{Errc::invalid_argument,
+                   "the value of " + keys.back() + " contains null, or too many levels"};
     }
     toml += '\n';
   }
-  auto file = parse_job_file(toml, file_name, use, parameters);
-  if (file) return file;
-  std::string_view why = file.error().context;
-  if (!why.starts_with(name + ":")) return file;
-  why.remove_prefix(name.size() + 1);
-  const auto [line, column] = take_place(why);
-  if (line == 0) return file;
-  // Errors about a whole table or about a key itself begin in the first column.
-  const bool is_in_value = column > 1 && line <= keys.size();
-  return wrong((is_in_value ? keys[line - 1] + ": " : "") + std::string(why));
+  return JsonAsToml{.toml = std::move(toml), .keys = std::move(keys)};
 }
 
 }  // namespace cluster::jobfile

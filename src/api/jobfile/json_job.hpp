@@ -3,8 +3,8 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
-#include "api/jobfile/job_file.hpp"
 #include "cluster/result.hpp"
 
 namespace cluster::jobfile {
@@ -12,8 +12,12 @@ namespace cluster::jobfile {
 // True for text that begins like a JSON object, which no TOML document does.
 bool is_json_job(std::string_view text);
 
-// Like `parse_job_file`. Errors name the key that is wrong, or the place where the text is no JSON.
-Result<JobFile> parse_json_job(std::string_view json, std::string_view file_name, JobUse use,
-                               const ParameterValues& parameters);
+struct JsonAsToml {
+  std::string toml;
+  std::vector<std::string> keys;  // Each has a line of its own.
+};
+
+// Errors name the key that is wrong, or the place where the text is no JSON.
+Result<JsonAsToml> toml_of_json_job(std::string_view json);
 
 }  // namespace cluster::jobfile

@@ -71,6 +71,12 @@ const toml::node& value_at(const toml::node& node, std::string_view text) {
 }
 
 Error TomlReader::error_at(const toml::source_position& at, std::string_view what) const {
+  if (json_keys_) {
+    // Errors about a whole table or about a key itself begin in the first column.
+    const bool is_in_value = at.column > 1 && at.line >= 1 && at.line <= json_keys_->size();
+    const std::string key = is_in_value ? (*json_keys_)[at.line - 1] + ": " : "";
+    return Error{Errc::invalid_argument, fmt::format("{}: {}{}", file_name_, key, what)};
+  }
   return Error{Errc::invalid_argument,
                fmt::format("{}:{}:{}: {}", file_name_, at.line, at.column, what)};
 }

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #define TOML_EXCEPTIONS 0
@@ -34,10 +35,15 @@ nlohmann::json json_of_toml(const toml::node&);
 // innermost table or list around it.
 const toml::node& value_at(const toml::node&, std::string_view text);
 
+// The keys of a JSON file, one for each line of the TOML that was made from it.
+using JsonKeys = std::vector<std::string>;
+
 // Keeps the first error. What is read after that does not matter.
 class TomlReader {
  public:
-  explicit TomlReader(std::string_view file_name) : file_name_(file_name) {}
+  // With `json_keys`, errors name a key instead of a line and a column.
+  explicit TomlReader(std::string_view file_name, std::optional<JsonKeys> json_keys = {})
+      : file_name_(file_name), json_keys_(std::move(json_keys)) {}
 
   Error error_at(const toml::source_position&, std::string_view what) const;
 
@@ -61,6 +67,7 @@ class TomlReader {
 
  private:
   const std::string file_name_;
+  const std::optional<JsonKeys> json_keys_;
   std::optional<Error> error_;
 };
 

@@ -1,6 +1,7 @@
 // Tests job files that are written as JSON.
 #include "api/jobfile/json_job.hpp"
 
+#include "api/jobfile/job_file.hpp"
 #include "tests/catch.hpp"
 
 using namespace cluster;
@@ -48,6 +49,15 @@ TEST_CASE("every text of JSON arrives, however it is written", "[jobfile][job_fi
   REQUIRE(file);
   CHECK(file->job.stages.front().command.shell ==
         "echo \xf0\x9f\x8e\x89 \xf0\x9f\x8e\x89 \x7f \x7f /");
+}
+
+TEST_CASE("a warning about a job file in JSON names no line", "[jobfile][job_file]") {
+  const auto file = jobfile::parse_job_file(R"({"kind": "service", "shell": "true"})", "job.json",
+                                            jobfile::JobUse::any);
+
+  REQUIRE(file);
+  REQUIRE(file->warnings.size() == 1);
+  CHECK_THAT(file->warnings[0], Contains("job.json: a service without a name"));
 }
 
 TEST_CASE("a mistake in a job file in JSON is named by its place or its key",
