@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/text/json_text.hpp"
+#include "formats/sentences/history_texts.hpp"
 
 namespace cluster {
 namespace {
@@ -98,30 +99,6 @@ void hide_in_definition(Definition& value) {
   }
 }
 
-// Returns the end of the word at `at`, which may be in quotes (agentlib/audit_texts.cpp).
-std::size_t end_of_audited_word(std::string_view text, std::size_t at) {
-  for (bool is_quoted = false; at < text.size() && (is_quoted || text[at] != ' '); ++at) {
-    if (text[at] == '\'') is_quoted = !is_quoted;
-    if (text[at] == '\\') ++at;
-  }
-  return std::min(at, text.size());
-}
-
-std::string audited_program(std::string_view text) {
-  if (text.starts_with("(write files)") || text.starts_with("signal ")) return std::string(text);
-  std::size_t at = 0;
-  if (text.starts_with('(') && text.find(") ") != text.npos) {
-    at = text.find(") ") + 2;
-    const bool has_user = text.substr(0, at).ends_with("directory, user, command) ");
-    for (int i = 0; has_user && i < 2; ++i)
-      at = std::min(end_of_audited_word(text, at) + 1, text.size());
-  }
-  std::string_view program = text.substr(at);
-  if (program.starts_with('\'')) program.remove_prefix(1);  // It may be a line for a shell.
-  program = program.substr(0, std::min(program.find_first_of(" '\\"), program.size()));
-  return std::string(text.substr(0, at)).append(is_program_name(program) ? program : hidden_value);
-}
-
 }  // namespace
 
 std::string line_without_arguments(std::string_view line) {
@@ -186,13 +163,11 @@ bool has_hidden_values(const JobSpec& job) {
 }
 
 std::string audit_text_without_arguments(std::string_view what) {
-  if (what.starts_with("(restore dump) ")) {
-    const std::size_t end = std::min(what.rfind(" on agent "), what.size());
-    return audited_program(what.substr(0, end)).append(what.substr(end));
-  }
-  const std::size_t colon = what.find(": ");
-  if (!what.starts_with("exec on task ") || colon == what.npos) return std::string(what);
-  return std::string(what.substr(0, colon + 2)) + audited_program(what.substr(colon + 2));
+  const auto command = reasons::command_in_audit_row(what);
+  if (!command) return std::string(what);
+  return std::string(command->before)
+      .append(is_program_name(command->program) ? command->program : hidden_value)
+      .append(command->after);
 }
 
 }  // namespace cluster

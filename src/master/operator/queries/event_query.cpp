@@ -4,9 +4,11 @@
 #include <set>
 #include <span>
 #include <tuple>
+#include <utility>
 
 #include "base/task/framework_names.hpp"
 #include "cluster/project_names.hpp"
+#include "formats/sentences/history_texts.hpp"
 #include "master/operator/request.hpp"
 #include "master/state/event_rules.hpp"
 
@@ -143,12 +145,8 @@ RecordedEvent shown_event(const EventRecord& row, bool sees_all) {
   // These store a volume in the place of the job (master/history/volume_events.hpp).
   if (is_of_event_kind(event.kind, "backup") || is_of_event_kind(event.kind, "restore"))
     shown.job.clear();
-  // The cause of a loss is written for the agent's tasks.
-  constexpr std::string_view of_task = "its agent ";
-  if (event.task.empty() && shown.message.starts_with(of_task)) {
-    shown.message.replace(0, of_task.size(), "it ");
-  }
-  if (!event.actor.empty() && event.message == "stopped by an operator") shown.message.clear();
+  if (event.task.empty()) shown.message = reasons::loss_for_agent(std::move(shown.message));
+  if (!event.actor.empty() && reasons::is_plain_stop(event.message)) shown.message.clear();
   if (sees_all) return shown;
   // Only the audit trail names those who operate agents, and a preemption names another job.
   if (registry::is_cluster_event(event) || event.kind == "task_lost") shown.actor.clear();
