@@ -299,7 +299,8 @@ class Names(Tree):
 
 class Messages(Tree):
     def test_only_one_file_may_search_a_message(self):
-        for code in 'task.why.starts_with("waits")', "error.context.find(mark)", 'status.message == "it ended"':
+        for code in ('task.why.starts_with("waits")', "error.context.find(mark)", 'status.message == "it ended"',
+                     'problem.contains("too large")'):
             self.put("src/base/a.cpp", code)
             self.put("src/base/reasons/sentences.cpp", code)
             self.put("src/base/b.cpp", 'error.reason == reasons::no_agents && name.starts_with("web")')

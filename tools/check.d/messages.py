@@ -10,28 +10,21 @@ import tree
 MESSAGE = r"\b(?:\w+_)?(?:context|message|why|problem|refusal|error|what)_?(?:\(\))?"
 WORDS = r'"[^"\n]*[A-Za-z]{3}'
 NAME = r"(?:std::string\()?[a-z][\w:]*\s*[),+]"
-SEARCH = re.compile(rf"{MESSAGE}(?:(?:\.|->)(?:r?find|starts_with|ends_with)\(\s*(?:{WORDS}|{NAME})|\s*[=!]=\s*{WORDS})")
+SEARCH = re.compile(rf"{MESSAGE}(?:(?:\.|->)(?:r?find|contains|starts_with|ends_with)\(\s*(?:{WORDS}|{NAME})|\s*[=!]=\s*{WORDS})")
 
 # The files that may search messages, with the number of places, by the reason for it.
 ALLOWED: dict[str, dict[str, int]] = {
     "The text is another program's, or no message.": {
         "src/adapters/docker/engine/image_build.cpp": 2,
-        "apps/supervisor/network/router_link.cpp": 1, "src/adapters/import/json_document.cpp": 2,
-        "src/agentlib/network/proxy/ingress/ingress.cpp": 1, "src/agentlib/network/proxy/ingress/lego.cpp": 2,
-        "src/agentlib/network/proxy/network/task_network.cpp": 1, "src/api/model/pool_json.cpp": 3,
-        "src/client/images/buildah.cpp": 3},
+        "apps/supervisor/network/router_link.cpp": 1, "src/adapters/import/json_document.cpp": 2},
     "The result only changes the words or the line number of another message.": {
         "apps/cluster/import/import_input.cpp": 1, "src/adapters/mesos/task_message.cpp": 1,
-        "src/api/admin/client.cpp": 1, "src/api/jobfile/job_file.cpp": 2, "src/api/jobfile/json_job.cpp": 2,
-        "src/api/outputs/stage_copies.cpp": 1, "src/master/operator/queries/event_query.cpp": 2,
+        "src/api/admin/client.cpp": 1, "src/api/jobfile/job_file.cpp": 1, "src/api/jobfile/json_job.cpp": 1,
         "src/replog/forming/links.cpp": 1},
     "All masters must apply an entry alike, so the words are part of the state's format.": {
         "src/api/model/task_ends.hpp": 3, "src/master/state/apply_outputs.cpp": 3},
-    "Stored rows of the audit log have only their text.": {"src/api/model/hidden_values_json.cpp": 3},
     "The same process has marked the text with a constant.": {
-        "src/adapters/marathon/api_defaults.cpp": 1, "src/agentlib/access_gate.cpp": 1,
-        "src/agentlib/volumes/csi/external_volumes.cpp": 1, "src/master/state/revisions.cpp": 1,
-        "src/master/controllers/services/plans/plan.cpp": 1},
+        "src/adapters/marathon/api_defaults.cpp": 1, "src/master/state/revisions.cpp": 1},
 }
 SENTENCES = ("src/base/reasons/sentence", "src/formats/sentences/")
 

@@ -56,11 +56,11 @@ Result<ProviderOutput> parse_provider_output(std::string_view verb, std::string_
   fields::Reader reader("field", fields::Unknown::ignore);
   reader.read(*object, output);
   if (!reader.problem.empty()) return wrong(reader.place + ": " + reader.problem);
-  if (!output.error.empty()) {
-    Error error{Errc::failed, output.message.empty() ? output.error : output.message};
-    if (output.error == "sold_out") error.code = Errc::insufficient;
-    if (output.error == "throttled") error.code = Errc::overloaded;
-    if (output.error == "rejected") error.code = Errc::invalid_argument;
+  if (const std::string& provider_code = output.error; !provider_code.empty()) {
+    Error error{Errc::failed, output.message.empty() ? provider_code : output.message};
+    if (provider_code == "sold_out") error.code = Errc::insufficient;
+    if (provider_code == "throttled") error.code = Errc::overloaded;
+    if (provider_code == "rejected") error.code = Errc::invalid_argument;
     return error;
   }
   // A program that prints nothing must not appear to have no machines.

@@ -32,9 +32,9 @@ std::string variable_or(const char* name, const std::string& otherwise) {
   return value == nullptr || *value == '\0' ? otherwise : value;
 }
 
-bool is_remote_context(const std::string& context) {
-  return context.starts_with("https://") || context.starts_with("http://") ||
-         context.starts_with("git://");
+bool is_remote_context(const std::string& location) {
+  return location.starts_with("https://") || location.starts_with("http://") ||
+         location.starts_with("git://");
 }
 
 Result<void> check_build_context(const std::string& context) {

@@ -213,8 +213,10 @@ Result<void> Ingress::check_configuration(const std::vector<IngressService>& ser
                                    .environment = {}});
   if (!check) return check.error();
   auto done = (*check)->finish();
-  if (done || done.error().context.find("[ALERT]") == std::string::npos) return done;
-  return Error{Errc::invalid_argument, done.error().context};
+  if (done) return done;
+  const std::string& haproxy_output = done.error().context;
+  if (!haproxy_output.contains("[ALERT]")) return done;
+  return Error{Errc::invalid_argument, haproxy_output};
 }
 
 // Bisects the routes to find those that HAProxy rejects. Returns true if there are any.

@@ -90,7 +90,8 @@ class LegoCommands {
                    "cannot write " + order_.directory + ": " + std::strerror(failed)};
     const std::string key = "--private-key=" + order_.directory + "/account.key";
     auto done = run({{"accounts", "recover", key}, account()});
-    if (!done && done.error().context.find("accountDoesNotExist") != std::string::npos) {
+    const std::string lego_output = done ? "" : done.error().context;
+    if (lego_output.contains("accountDoesNotExist")) {
       done = run({{"accounts", "register", "--accept-tos"}, account()});
       if (done) done = run({{"accounts", "keyrollover", key}, account()});
     }
@@ -117,13 +118,13 @@ class LegoCommands {
     const std::stop_callback on_stop(stop_, [&] { (*lego)->kill(); });
     const auto done = (*lego)->finish();
     if (done) return {};
-    std::string why = done.error().context;
-    if (why.starts_with("sh")) why.replace(0, std::strlen("sh"), "lego");
+    std::string output = done.error().context;
+    if (output.starts_with("sh")) output.replace(0, std::strlen("sh"), "lego");
     // Its progress messages precede the reason.
     for (const char* start : {"Could not obtain", "obtain certificate:"}) {
-      if (const auto reason = why.rfind(start); reason != std::string::npos) why.erase(0, reason);
+      if (const auto reason = output.rfind(start); reason != output.npos) output.erase(0, reason);
     }
-    return Error{done.error().code, why};
+    return Error{done.error().code, output};
   }
 
   const AcmeOptions& options_;

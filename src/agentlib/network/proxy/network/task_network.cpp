@@ -304,9 +304,9 @@ void TaskNetwork::configure_links(const wire::NetworkRow& own,
     if (!peer.problem.empty()) warn("no route to agent " + peer.row->agent + ": " + peer.problem);
   }
   if (!links_) warn(add_forward_exceptions(own.network, setup_.respects_firewall));
-  link_problem_ = apply_links(plan, directory_);
-  if (link_problem_.find("Address already in use") != std::string::npos)
-    link_problem_ = taken_port_text(own.network, plan);
+  const std::string ip_output = apply_links(plan, directory_);
+  link_problem_ =
+      ip_output.contains("Address already in use") ? taken_port_text(own.network, plan) : ip_output;
   warn(link_problem_);
   links_ = std::move(plan);
 }
