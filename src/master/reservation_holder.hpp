@@ -1,5 +1,5 @@
 // Names who holds resources in the allocator for instances that will return to their volumes
-// (master/jobs/volume_reservations.hpp).
+// (master/jobs/held/volume_reservations.hpp).
 #pragma once
 
 #include "cluster/types.hpp"
@@ -12,7 +12,7 @@ inline FrameworkId reservation_holder(const AgentId& agent) {
   return FrameworkId("stopped instances on " + agent.value());
 }
 
-// The same for instances that restart (master/jobs/kept_rooms.hpp).
+// The same for instances that restart (master/jobs/held/kept_rooms.hpp).
 inline FrameworkId restart_holder(const AgentId& agent) {
   return FrameworkId("restarting instances on " + agent.value());
 }

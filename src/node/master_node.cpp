@@ -11,7 +11,7 @@
 #include "base/random.hpp"
 #include "master/control/controller_roles.hpp"
 #include "master/jobs/driver.hpp"
-#include "master/jobs/pending_listing.hpp"
+#include "master/jobs/pending.hpp"
 #include "node/master_relay.hpp"
 #include "node/master_surroundings.hpp"
 #include "node/own_backups.hpp"

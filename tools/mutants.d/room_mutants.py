@@ -1,7 +1,7 @@
 """Mutants of kept and gathered room. mutants.py explains the fields."""
 
-KEPT = "src/master/jobs/kept_rooms.cpp"
-GATHERING = "src/master/jobs/gathering.cpp"
+KEPT = "src/master/jobs/held/kept_rooms.cpp"
+GATHERING = "src/master/jobs/held/gathering.cpp"
 TESTS = ("jobs/starvation_test",)
 
 MUTANTS = [

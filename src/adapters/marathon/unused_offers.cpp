@@ -30,9 +30,10 @@ std::vector<std::string> reasons_against(planner::Obstacle obstacle, const Stage
   const auto lacks = [&](const char* name) {
     return free.scalar(name) < stage.resources.scalar(name);
   };
-  add(obstacle == Obstacle::reserved, "UnfulfilledRole");
-  add(obstacle == Obstacle::rule || obstacle == Obstacle::feature, "UnfulfilledConstraint");
-  add(obstacle == Obstacle::out_of_service, "AgentMaintenance");
+  add(obstacle == Obstacle::reserved || obstacle == Obstacle::held, "UnfulfilledRole");
+  add(obstacle == Obstacle::rule || obstacle == Obstacle::feature || obstacle == Obstacle::spot,
+      "UnfulfilledConstraint");
+  add(obstacle == Obstacle::out_of_service || obstacle == Obstacle::unusable, "AgentMaintenance");
   add(lacks("cpus"), "InsufficientCpus");
   add(lacks("mem"), "InsufficientMemory");
   add(lacks("disk"), "InsufficientDisk");

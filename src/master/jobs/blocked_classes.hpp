@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/reasons/statement.hpp"
-#include "master/jobs/place_watch.hpp"
+#include "master/jobs/fit/place_watch.hpp"
 
 namespace cluster::jobs {
 

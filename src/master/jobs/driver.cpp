@@ -98,6 +98,8 @@ JobScheduler::JobScheduler(master::ControllerContext& context)
     core->set_first(context_.guard([this, core](master::Timestamp at, master::Effects& effects) {
       place(at, *core, effects);
     }));
+    core->set_view_source(
+        context_.guard([this](master::LiveView& view) { view.held = core_.ledger().copy(); }));
   }));
   connect();
   store_job_history();

@@ -7,7 +7,7 @@
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_ports.hpp"
 #include "cluster/text.hpp"
-#include "master/jobs/stage_agents.hpp"
+#include "master/jobs/fit/filters.hpp"
 
 namespace cluster::jobs {
 namespace {

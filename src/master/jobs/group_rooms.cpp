@@ -5,6 +5,7 @@
 
 #include "api/model/importance.hpp"
 #include "api/model/pool.hpp"
+#include "master/jobs/held/eviction_search.hpp"
 #include "master/state/team_importance.hpp"
 
 namespace cluster::jobs {
@@ -38,11 +39,11 @@ Resources assumed_resources(const PoolMachineType& type) {
   return total;
 }
 
-GroupRooms::GroupRooms(const ClusterState& state, Rooms& rooms, const RoomMaker& room_maker,
+GroupRooms::GroupRooms(const ClusterState& state, Rooms& rooms, const Ledger& ledger,
                        const Allocator& allocator, GroupSizer& sizer, WallTime now)
     : state_(state),
       rooms_(rooms),
-      room_maker_(room_maker),
+      ledger_(ledger),
       allocator_(allocator),
       sizer_(sizer),
       now_(now),
@@ -74,7 +75,7 @@ std::vector<AgentRoom*> GroupRooms::excluded_for(const StageSpec& stage) {
       AgentRoom* room = rooms_.find(agent);
       if (importance_.at(agent) < registry::waiting_importance_for(state_, stage, "*")) continue;
       // A task that has preempted others gets their room.
-      if (room != nullptr && !room->is_closed && !room_maker_.keeps_room_on(agent) &&
+      if (room != nullptr && !room->is_closed && !ledger_.has_on(agent, HoldKind::preemption) &&
           has_room_for(stage, room->free) &&
           !has_room_for(stage, unpromised(stage, agent, Victims::none)))
         excluded.push_back(room);
@@ -88,15 +89,12 @@ const std::set<AgentId>& GroupRooms::agents_for(const StageSpec& stage) {
   const auto [known, is_new] = suitable_.try_emplace({group, preempts(stage)});
   std::set<AgentId>& suitable = known->second;
   if (!is_new || group == nullptr) return suitable;
+  Filters filters(group->whole, 0);
+  filters.set_needs(group->needs);
   const auto search = [&](Victims victims) {
     for (const auto& [id, agent] : state_.agents()) {
-      const std::vector<AgentFeature>* features = rooms_.features_of(id);
-      if (agent.state == AgentRecord::State::registered &&
-          agent.service == AgentRecord::Service::active &&
-          has_room_for(group->task(), unpromised(group->task(), id, victims)) &&
-          (features == nullptr || unmet_need(group->needs, *features).empty()) &&
-          PlacementRules::why_never(group->whole, 0, agent).empty())
-        suitable.insert(id);
+      const Resources free = unpromised(group->task(), id, victims);
+      if (filters.judge({agent, rooms_.features_of(id), &free}).fits()) suitable.insert(id);
     }
   };
   search(Victims::none);
@@ -128,16 +126,15 @@ bool GroupRooms::is_binding(const StageSpec& stage) {
   const GroupDemand* group = find(stage);
   if (!has_pools_ || group == nullptr) return has_pools_;
   if (!machine_types_) machine_types_ = declared_machine_types(state_);
+  const Filters filters(group->whole, 0);
   return is_within_quota(*group, group->task().resources) &&
          std::ranges::any_of(*machine_types_, [&](const AgentRecord& type) {
-           return has_room_for(group->task(), type.total) &&
-                  PlacementRules::why_never(group->whole, 0, type).empty();
+           return filters.judge({.agent = type, .free = &type.total}, of_standing).fits();
          });
 }
 
 bool GroupRooms::preempts(const StageSpec& stage) const {
-  return may_evict(stage) || (!stage.settings.role.empty() &&
-                              allocator_.is_guaranteed(role_of(stage), stage.resources, "*"));
+  return may_evict(stage) || is_within_guarantee(stage, allocator_);
 }
 
 bool GroupRooms::is_within_quota(const GroupDemand& group, const Resources& more) const {

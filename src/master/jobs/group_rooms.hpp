@@ -14,7 +14,7 @@
 #include "api/model/importance.hpp"
 #include "cluster/client/pools.hpp"
 #include "master/jobs/group_demand.hpp"
-#include "master/jobs/room_maker.hpp"
+#include "master/jobs/held/ledger.hpp"
 #include "master/jobs/rooms.hpp"
 
 namespace cluster::jobs {
@@ -25,7 +25,7 @@ Resources assumed_resources(const PoolMachineType&);
 class GroupRooms {
  public:
   // The references must outlive this object.
-  GroupRooms(const ClusterState&, Rooms&, const RoomMaker&, const Allocator&, GroupSizer&,
+  GroupRooms(const ClusterState&, Rooms&, const Ledger&, const Allocator&, GroupSizer&,
              WallTime now);
 
   // Returns the open rooms that a task without a home should not use.
@@ -52,7 +52,7 @@ class GroupRooms {
 
   const ClusterState& state_;
   Rooms& rooms_;
-  const RoomMaker& room_maker_;
+  const Ledger& ledger_;
   const Allocator& allocator_;
   const GroupSizer& sizer_;
   const WallTime now_;

@@ -1,4 +1,5 @@
-// Finds the unanswered offers of frameworks that keep waiting instances from starting.
+#include "master/jobs/overdue_offers.hpp"
+
 #include <algorithm>
 #include <chrono>
 #include <map>
@@ -6,7 +7,6 @@
 #include <utility>
 
 #include "base/reasons/reasons.hpp"
-#include "master/jobs/core.hpp"
 
 namespace cluster::jobs {
 namespace {
@@ -36,44 +36,43 @@ std::map<AgentId, OverdueRoom> overdue_rooms(const ClusterState& state, const Ma
   return rooms;
 }
 
-bool is_held_back_by(const OverdueRoom& room, const AgentRecord& agent, const JobSpec& job,
-                     std::size_t stage, bool lacks_quota) {
-  const StageSpec& spec = job.stages[stage];
+bool is_held_back_by(const OverdueRoom& room, const AgentRecord& agent, const StageSpec& spec,
+                     const Filters& filters, bool lacks_quota) {
   if (lacks_quota) return room.roles.contains(role_of(spec).substr(0, role_of(spec).find('/')));
-  return has_room_for(spec, room.offered) &&
-         (spec.settings.gang || !has_room_for(spec, room.free)) &&
-         PlacementRules::why_never(job, stage, agent).empty();
+  return (spec.settings.gang || !has_room_for(spec, room.free)) &&
+         filters.judge({.agent = agent, .free = &room.offered}).fits();
 }
 
 }  // namespace
 
-std::vector<AgentId> JobCore::claim_overdue_offers(Time now, const Market& market) {
-  for (const AgentId& agent : std::exchange(claimed_offers_, {}))
-    market.allocator.set_kept(agent, room_maker_.keeps_room_on(agent));
-  if (!connected_ || instances_.is_loading() || !instances_.has_demand() || now < offers_due_at_)
+std::vector<AgentId> OverdueOffers::claim(Time now, const Market& market) {
+  for (const AgentId& agent : std::exchange(claimed_, {}))
+    market.allocator.set_kept(agent, parts_.ledger.has_on(agent, HoldKind::preemption));
+  if (!parts_.is_connected || parts_.instances.is_loading() || !parts_.instances.has_demand() ||
+      now < due_at_)
     return {};
-  offers_due_at_ = now + overdue_search_pause;
-  std::map<AgentId, OverdueRoom> rooms = overdue_rooms(registry_, market);
+  due_at_ = now + overdue_search_pause;
+  std::map<AgentId, OverdueRoom> rooms = overdue_rooms(parts_.state, market);
   std::size_t pairs = 0;
-  for (const auto& [its_class, members] : instances_.waiting().classes()) {
+  for (const auto& [its_class, members] : parts_.instances.waiting().classes()) {
     pairs += rooms.size();
     if (rooms.empty() || pairs > overdue_pairs_max) break;
-    const auto first =
-        std::ranges::find_if(members, [&](const StageKey& one) { return count_waiting(one) > 0; });
+    const auto first = std::ranges::find_if(
+        members, [&](const StageKey& one) { return parts_.count_waiting(one) > 0; });
     if (first == members.end()) continue;
-    const reasons::Statement refusal = failure_of(*first).refusal;
+    const reasons::Statement refusal = parts_.failures.of(*first).refusal;
     if (!refusal.empty() && refusal.reason != reasons::quota_exceeded) continue;
-    const JobSpec& job = instances_.record(first->first).spec;
+    const Filters filters(parts_.job_of(*first), first->second);
     std::erase_if(rooms, [&](const auto& one) {
-      if (!is_held_back_by(one.second, *registry_.find(one.first), job, first->second,
-                           !refusal.empty()))
+      if (!is_held_back_by(one.second, *parts_.state.find(one.first), parts_.spec_of(*first),
+                           filters, !refusal.empty()))
         return false;
-      claimed_offers_.push_back(one.first);
+      claimed_.push_back(one.first);
       return true;
     });
   }
-  for (const AgentId& agent : claimed_offers_) market.allocator.set_kept(agent, true);
-  return claimed_offers_;
+  for (const AgentId& agent : claimed_) market.allocator.set_kept(agent, true);
+  return claimed_;
 }
 
 }  // namespace cluster::jobs

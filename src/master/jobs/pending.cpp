@@ -1,4 +1,5 @@
-// Explains to users why instances wait.
+#include "master/jobs/pending.hpp"
+
 #include <cstdio>
 #include <set>
 
@@ -7,11 +8,8 @@
 #include "base/task/task_ports.hpp"
 #include "cluster/text.hpp"
 #include "master/jobs/colocations.hpp"
-#include "master/jobs/core.hpp"
 #include "master/jobs/gangs.hpp"
-#include "master/jobs/pending_listing.hpp"
 #include "master/jobs/task.hpp"
-#include "master/state/disk_quota.hpp"
 
 namespace cluster::jobs {
 
@@ -72,18 +70,40 @@ std::string missing_names(const Agents& agents, const Resources& need) {
   return text;
 }
 
-}  // namespace
+class PendingReasons {
+ public:
+  PendingReasons(const Parts& parts, Time now, PendingListing& listing)
+      : parts_(parts), now_(now), listing_(listing) {}
 
-void JobCore::list_pending(Time now, const StageKey& key, Listing& listing) const {
-  const JobRecord& record = instances_.record(key.first);
+  void list_pending(const StageKey&) const;
+
+ private:
+  WallTime waits_since(const Instance&, const JobTask&, const JobRecord&) const;
+  Statement why_blocked(const StageKey&) const;
+  Statement why(const StageKey&, std::uint32_t index, Statement& ready_why) const;
+  std::string why_unattachable(const JobSpec&, std::uint32_t index) const;
+  Statement why_not_home(const StageKey&, std::uint32_t index, const AgentId& home) const;
+  std::string why_awaited(const StageKey&) const;
+  std::string why_held(const StageKey&) const;
+  Candidate candidate_of(const AgentRecord&, const Resources* free = nullptr) const;
+  Statement why_no_agent(const StageKey&, const Filters&, std::string& away) const;
+  Statement why_ready(const StageKey&) const;
+
+  const Parts& parts_;
+  const Time now_;
+  PendingListing& listing_;
+};
+
+void PendingReasons::list_pending(const StageKey& key) const {
+  const JobRecord& record = parts_.instances.record(key.first);
   const auto stage = static_cast<std::uint32_t>(key.second);
   const StageSpec& spec = record.spec.stages[stage];
-  const StageProgress& progress = instances_.jobs().at(key.first).stages[stage];
-  PendingInstances& result = listing.result;
+  const StageProgress& progress = parts_.instances.jobs().at(key.first).stages[stage];
+  PendingInstances& result = listing_.result;
   result.total += not_yet_ready(record.tasks[stage], progress);
   const std::size_t waiting = progress.ready.size() + progress.resting;
-  const bool is_full = result.rows.size() >= listing.limit;
-  const bool may_be_launching = progress.running > 0 && instances_.launching_count() > 0;
+  const bool is_full = result.rows.size() >= listing_.limit;
+  const bool may_be_launching = progress.running > 0 && parts_.instances.launching_count() > 0;
   if (!may_be_launching && (waiting == 0 || is_full)) {
     result.total += waiting;
     return;
@@ -97,36 +117,39 @@ void JobCore::list_pending(Time now, const StageKey& key, Listing& listing) cons
       return;
     }
     ++result.total;
-    if (result.rows.size() >= listing.limit) return;
+    if (result.rows.size() >= listing_.limit) return;
     const JobTask& task = record.tasks[stage][i];
     wire::TaskRow& row = result.rows.emplace_back();
-    row.job = JobRef{key.first.job, stage, i, next_attempt(instances_.record(key.first), task)};
+    row.job =
+        JobRef{key.first.job, stage, i, next_attempt(parts_.instances.record(key.first), task)};
     row.key = {jobs_framework(), task_id_of(record.spec, *row.job)};
     row.name = task_name_of(record.spec, spec);
     row.resources = spec.resources;
     row.status.task = row.key.task;
     row.status.at = waits_since(instance, task, record);
-    Statement its = blocked.empty() ? why(now, key, i, ready_why, listing) : blocked;
+    Statement its = blocked.empty() ? why(key, i, ready_why) : blocked;
     row.why = std::move(its.text);
     row.why_typed = std::move(its.reason);
   });
 }
 
 // A new leader knows the time only of tasks that have run, or if all wait since the job came.
-WallTime JobCore::waits_since(const Instance& instance, const JobTask& task,
-                              const JobRecord& record) const {
-  const bool is_new_here = instance.state == Instance::State::ready && instance.since > begun_;
+WallTime PendingReasons::waits_since(const Instance& instance, const JobTask& task,
+                                     const JobRecord& record) const {
+  const bool is_new_here =
+      instance.state == Instance::State::ready && instance.since > parts_.begun;
   if (is_new_here) {
-    return begun_wall_ + std::chrono::duration_cast<WallTime::duration>(instance.since - begun_);
+    return parts_.begun_wall +
+           std::chrono::duration_cast<WallTime::duration>(instance.since - parts_.begun);
   }
   return task.ended_at != WallTime{} ? task.ended_at : record.submitted_at;
 }
 
 // Says what the whole stage waits for; empty if it may start.
-Statement JobCore::why_blocked(const StageKey& key) const {
+Statement PendingReasons::why_blocked(const StageKey& key) const {
   const auto& [order, stage] = key;
-  const JobProgress& book = instances_.jobs().at(order);
-  const JobRecord& record = instances_.record(order);
+  const JobProgress& book = parts_.instances.jobs().at(order);
+  const JobRecord& record = parts_.instances.record(order);
   const auto& specs = record.spec.stages;
   if (record.is_held) return reasons::job_held();
   if (!record.waits_for.empty()) return reasons::job_pending(record.waits_for.front().value());
@@ -143,16 +166,16 @@ Statement JobCore::why_blocked(const StageKey& key) const {
       std::to_string(progress.running) + " left)");
 }
 
-Statement JobCore::why(Time now, const StageKey& key, std::uint32_t index, Statement& ready_why,
-                       Listing& listing) const {
+Statement PendingReasons::why(const StageKey& key, std::uint32_t index,
+                              Statement& ready_why) const {
   const auto& [order, stage] = key;
-  const JobProgress& book = instances_.jobs().at(order);
+  const JobProgress& book = parts_.instances.jobs().at(order);
   const Instance& instance = book.stages[stage].instances[index];
-  const JobRecord& record = instances_.record(order);
+  const JobRecord& record = parts_.instances.record(order);
   const auto& specs = record.spec.stages;
   if (instance.state == Instance::State::launching) return reasons::launching();
   if (instance.state == Instance::State::resting) {
-    const Duration left = std::max(instance.since - now, Duration::zero());
+    const Duration left = std::max(instance.since - now_, Duration::zero());
     return reasons::restart_delay(seconds_of(left), end_of(instance, record.tasks[stage][index]));
   }
   if (book.stages[stage].is_gang && book.stages[stage].resting > 0) {
@@ -162,47 +185,46 @@ Statement JobCore::why(Time now, const StageKey& key, std::uint32_t index, State
   if (running_max > 0 && book.stages[stage].running >= running_max) {
     return reasons::running_max(running_max);
   }
-  if (const std::optional<AgentId> home = homes_.home_of(record.spec, index, stage)) {
-    return why_not_home(key, index, *home, listing.held_back, listing.features);
+  if (const std::optional<AgentId> home = parts_.homes.home_of(record.spec, index, stage)) {
+    return why_not_home(key, index, *home);
   }
-  if (std::string why = why_unattachable(record.spec, index, listing.features); !why.empty())
+  if (std::string why = why_unattachable(record.spec, index); !why.empty())
     return reasons::volume_unavailable.of(why);
   if (!ready_why.empty()) return ready_why;
-  const Executors executors = executors_of(record, specs[stage]);
+  const Executors executors = parts_.executors_of(key);
   ready_why = executors && executors->empty()
                   ? reasons::executor_pending(specs[stage].settings.executor)
-                  : why_ready(order, stage, listing);
+                  : why_ready(key);
   return ready_why;
 }
 
 // Says why no agent can attach the instance's external volumes; empty if one can.
-std::string JobCore::why_unattachable(const JobSpec& job, std::uint32_t index,
-                                      const FeaturesOfAgents& features) const {
+std::string PendingReasons::why_unattachable(const JobSpec& job, std::uint32_t index) const {
   std::string why;
-  for (const auto& [agent, its] : features) {
-    why = homes_.why_inaccessible(job, index, its.get());
+  for (const auto& [agent, its] : listing_.features) {
+    why = parts_.homes.why_inaccessible(job, index, its.get());
     if (why.empty()) break;
   }
   return why.empty() ? why : "waits for an agent that can attach its volume: " + why;
 }
 
 // Says why an instance does not return to its volumes yet.
-Statement JobCore::why_not_home(const StageKey& key, std::uint32_t index, const AgentId& home,
-                                const HeldBackAgents& held_back,
-                                const FeaturesOfAgents& features) const {
-  const JobSpec& job = instances_.record(key.first).spec;
+Statement PendingReasons::why_not_home(const StageKey& key, std::uint32_t index,
+                                       const AgentId& home) const {
+  const JobSpec& job = parts_.job_of(key);
   const StageSpec& spec = job.stages[key.second];
-  if (std::string why = homes_.why_evacuated(job, index, key.second); !why.empty())
+  if (std::string why = parts_.homes.why_evacuated(job, index, key.second); !why.empty())
     return reasons::volume_unavailable.of(why);
   if (home.empty()) {
-    if (const auto group = find_group_home(registry_, spec.settings); group && group->agent.empty())
+    if (const auto group = find_group_home(parts_.state, spec.settings);
+        group && group->agent.empty())
       return group->problem;
-    if (const VolumeHome* volume = homes_.find_blocking(job, index)) {
+    if (const VolumeHome* volume = parts_.homes.find_blocking(job, index)) {
       return reasons::volume_unavailable.of("waits for its volume " + volume->volume) +
              (volume->agent.empty() ? "" : " on agent " + volume->agent) + ": " +
              (volume->problem.empty() ? "it changes to another copy" : volume->problem);
     }
-    if (const VolumeMove* move = find_move(homes_.of(job.service).volumes, index)) {
+    if (const VolumeMove* move = find_move(parts_.homes.of(job.service).volumes, index)) {
       return reasons::volume_unavailable.of("waits until its volumes have moved to agent " +
                                             move->to);
     }
@@ -210,8 +232,7 @@ Statement JobCore::why_not_home(const StageKey& key, std::uint32_t index, const 
         "a newer version of the masters has stored where its volumes are; start all masters "
         "with it");
   }
-  if (auto missing = registry::launch_obstacle(registry_, instances_.record(key.first), spec);
-      !missing.empty()) {
+  if (auto missing = parts_.launch_obstacle(key); !missing.empty()) {
     return missing;
   }
   std::vector<std::string> own = volumes_of(job, index);
@@ -221,40 +242,40 @@ Statement JobCore::why_not_home(const StageKey& key, std::uint32_t index, const 
   const Statement waits =
       reasons::volume_agent_unavailable(home.value()) + ", which has its " +
       (own.empty() ? "co-location group " + spec.settings.colocate : "volume " + own.front());
-  const AgentRecord* agent = registry_.find(home);
+  const AgentRecord* agent = parts_.state.find(home);
   if (agent == nullptr) return waits + " and has been away for long";
-  if (agent->state != AgentRecord::State::registered) {
-    return waits + " and has been unreachable since " + utc_text(agent->since);
+  const Candidate candidate = candidate_of(*agent);
+  const Verdict verdict = parts_.filters_of(key).judge(candidate, {Obstacle::size});
+  switch (verdict.obstacle) {
+    case Obstacle::away: return waits + " and has been unreachable since " + utc_text(agent->since);
+    case Obstacle::out_of_service: return waits + " and is " + registry::to_string(agent->service);
+    case Obstacle::unusable:
+      if (candidate.problem->empty()) return waits + " and is not connected";
+      return waits + " and gets no tasks at present: " + *candidate.problem;
+    case Obstacle::spot:
+    case Obstacle::rule:
+      return waits + ", but its placement rules forbid that agent: " + verdict.why;
+    case Obstacle::reserved:
+    case Obstacle::feature:
+    case Obstacle::executor:
+    case Obstacle::held: return waits + ", but " + verdict.why;
+    case Obstacle::none:
+    case Obstacle::size:
+    case Obstacle::room: break;
   }
-  if (agent->service != AgentRecord::Service::active) {
-    return waits + " and is " + registry::to_string(agent->service);
-  }
-  if (const auto held = held_back.find(home); held != held_back.end()) {
-    return waits + (held->second.empty() ? " and is not connected"
-                                         : " and gets no tasks at present: " + held->second);
-  }
-  if (std::string why = unmet_by(home, needs_of_stage(job, key.second), features); !why.empty()) {
-    return waits + ", but " + why;
-  }
-  if (std::string why = PlacementRules::why_never(job, key.second, *agent); !why.empty()) {
-    return waits + ", but its placement rules forbid that agent: " + why;
-  }
-  if (std::string why = why_reservations_exclude(spec, *agent); !why.empty())
-    return waits + ", but " + why;
-  if (!connected_) return reasons::scheduler_starting();
-  if (std::string why = holds_.against(home, key, wall_); !why.empty()) {
-    return waits + ", but " + why;
-  }
-  if (std::string ending = room_maker_.what_for(key); !ending.empty())
+  if (!parts_.is_connected) return reasons::scheduler_starting();
+  if (std::string ending = parts_.room_maker.what_for(key); !ending.empty())
     return reasons::preempting.of(ending);
-  if (Statement refusal = failure_of(key).refusal; !refusal.empty()) return refusal;
+  if (Statement refusal = parts_.failures.of(key).refusal; !refusal.empty()) return refusal;
   return waits + ", and too little is free there" +
-         reservations_.explain(job, spec.resources, home);
+         parts_.reservations.explain(job, spec.resources, home);
 }
 
 // Says when the stage has room at the latest; empty if none is held for it.
-std::string JobCore::why_awaited(const StageKey& key) const {
-  const AwaitedRoom* room = holds_.room_of(key);
+std::string PendingReasons::why_awaited(const StageKey& key) const {
+  const AwaitedRoom* room = parts_.gathering.room_of(key);
+  const std::optional<AwaitedRoom>& awaited = parts_.backfill.awaited();
+  if (room == nullptr && awaited && awaited->stage == key) room = &*awaited;
   if (room == nullptr) return {};
   if (room->start) {
     return "starts at the latest at " + utc_text(*room->start).substr(0, 16) + "Z, when " +
@@ -267,149 +288,152 @@ std::string JobCore::why_awaited(const StageKey& key) const {
 }
 
 // Says which agent has room for the stage, but is held for others; empty if none.
-std::string JobCore::why_held(const StageKey& key) const {
-  if (holds_.empty()) return {};
-  const StageSpec& spec = instances_.record(key.first).spec.stages[key.second];
+std::string PendingReasons::why_held(const StageKey& key) const {
+  if (!parts_.ledger.holds_agents()) return {};
+  const Filters filters = parts_.filters_of(key);
   std::string why;
-  std::size_t others = 0;
-  for (const auto& [id, agent] : registry_.agents()) {
-    const AgentRoom* room = rooms_.find(id);
-    if (room == nullptr || !has_room_for(spec, room->free_for(spec))) continue;
-    if (!why.empty()) {
-      others += holds_.allows(id, key, wall_) && !is_gathered_against(id, key) ? 0 : 1;
-    } else if (std::string held = holds_.against(id, key, wall_); !held.empty()) {
-      why = "agent " + id.value() + " has room, but " + held;
-    }
+  std::size_t held = 0;
+  for (const auto& [id, agent] : parts_.state.agents()) {
+    const AgentRoom* room = parts_.ledger.on(id).empty() ? nullptr : parts_.rooms.find(id);
+    if (room == nullptr) continue;
+    const Verdict verdict =
+        filters.judge(candidate_of(agent, &room->free_for(parts_.spec_of(key))));
+    if (verdict.obstacle == Obstacle::held && ++held == 1)
+      why = "agent " + id.value() + " has room, but " + verdict.why;
   }
-  return why + (others == 0 ? "" : "; the same holds for " + std::to_string(others) + " more");
+  return why + (held <= 1 ? "" : "; the same holds for " + std::to_string(held - 1) + " more");
+}
+
+// The master knows more of an agent than the last round, which has seen only those with room.
+Candidate PendingReasons::candidate_of(const AgentRecord& agent, const Resources* free) const {
+  const auto features = listing_.features.find(agent.id);
+  const auto problem = listing_.held_back.find(agent.id);
+  return {.agent = agent,
+          .features = features == listing_.features.end() ? parts_.rooms.features_of(agent.id)
+                                                          : &features->second.get(),
+          .free = free,
+          .problem = problem == listing_.held_back.end() ? nullptr : &problem->second};
 }
 
 // Says why no agent could run a task of the stage even if it were idle; empty if one could. `away`
 // names an agent that is large enough, but not connected.
-Statement JobCore::why_no_agent(const StageKey& key, const std::vector<std::string>& needs,
-                                const Listing& listing, std::string& away) const {
-  const StageSpec& spec = instances_.record(key.first).spec.stages[key.second];
-  const Resources& need = spec.resources;
-  const HeldBackAgents& held_back = listing.held_back;
+Statement PendingReasons::why_no_agent(const StageKey& key, const Filters& filters,
+                                       std::string& away) const {
+  const Resources& need = parts_.spec_of(key).resources;
   std::string unmet;     // Why an agent that is large enough does not fit.
   Statement paused;      // An agent that is large enough, but out of service.
   std::string reserved;  // How reservations exclude an agent.
+  Statement blocked;     // An agent that would fit, but has a problem.
   const AgentRecord* largest = nullptr;
   AgentId absent;
   bool fits = false;
-  bool has_ports = spec.settings.network.ports.empty();
-  const HeldBackAgents::value_type* would_fit = nullptr;
-  for (const auto& [id, agent] : registry_.agents()) {
+  bool lacks_ports = false;
+  for (const auto& [id, agent] : parts_.state.agents()) {
     // Once one agent fits, only those that are away can change the result.
-    if (fits && has_ports && held_back.empty()) break;
-    if (fits && has_ports && !held_back.contains(id)) continue;
-    if (agent.state != AgentRecord::State::registered) continue;
-    const std::string mismatch = why_reservations_exclude(spec, agent);
-    if (!mismatch.empty() && (reserved.empty() || !agent.reservations.empty()))
-      reserved = "agent " + id.value() + ": " + mismatch;
-    const bool is_large_enough = agent.total.contains(need) && mismatch.empty();
-    has_ports |= count_ports(agent.total) > 0;
-    if (agent.service != AgentRecord::Service::active) {
-      if (is_large_enough) {
-        paused = unavailable(id) + " is " + registry::to_string(agent.service);
-      }
-      continue;
+    if (fits && listing_.held_back.empty()) break;
+    if (fits && !listing_.held_back.contains(id)) continue;
+    const Candidate candidate = candidate_of(agent);
+    const Verdict verdict =
+        filters.judge(candidate, {Obstacle::out_of_service, Obstacle::spot, Obstacle::rule});
+    if (verdict.obstacle == Obstacle::away) continue;
+    if (verdict.obstacle == Obstacle::reserved) {
+      if (reserved.empty() || !agent.reservations.empty())
+        reserved = "agent " + id.value() + ": " + verdict.why;
+    } else if (verdict.obstacle == Obstacle::size) {
+      lacks_ports |= agent.total.contains(need);
+    } else if (agent.service != AgentRecord::Service::active) {
+      paused = unavailable(id) + " is " + registry::to_string(agent.service);
+    } else if (verdict.obstacle == Obstacle::feature) {
+      unmet = "agent " + id.value() + ": " + verdict.why;
+    } else if (verdict.fits()) {
+      fits = true;
+    } else if (candidate.problem->empty()) {
+      absent = id;
+    } else {
+      blocked = unavailable(id) + " gets no tasks at present: " + *candidate.problem;
     }
-    if (std::string why = unmet_by(id, needs, listing.features); !why.empty()) {
-      if (is_large_enough) unmet = "agent " + id.value() + ": " + why;
-    } else if (is_large_enough) {
-      const auto problem = held_back.find(id);
-      if (problem == held_back.end()) fits = true;
-      if (problem != held_back.end()) would_fit = &*problem;
-      const bool is_away = problem != held_back.end() && problem->second.empty();
-      if (is_away) absent = id;
-    }
+    if (agent.service != AgentRecord::Service::active) continue;
     if (largest == nullptr || std::pair(agent.total.cpus(), agent.total.mem()) >
                                   std::pair(largest->total.cpus(), largest->total.mem())) {
       largest = &agent;
     }
   }
   if (absent) away = "agent " + absent.value() + " is not connected";
-  if (!fits && !paused.empty() && !unmet.empty()) return paused + "; " + unmet;
-  if (!fits && !paused.empty()) return "no agent in service is large enough: " + paused;
+  if (fits) return {};
+  if (!paused.empty() && !unmet.empty()) return paused + "; " + unmet;
+  if (!paused.empty()) return "no agent in service is large enough: " + paused;
   if (largest == nullptr) return reasons::no_agents();
-  if (!fits && absent) return unavailable(absent) + " is not connected";
-  if (!fits && would_fit != nullptr) {
-    return unavailable(would_fit->first) + " gets no tasks at present: " + would_fit->second;
-  }
-  if (!fits && !unmet.empty()) {
+  if (absent) return unavailable(absent) + " is not connected";
+  if (!blocked.empty()) return blocked;
+  if (!unmet.empty()) {
     std::string names;
-    for (const std::string& name : needs) names += (names.empty() ? "" : ", ") + name;
+    for (const std::string& name : filters.needs()) names += (names.empty() ? "" : ", ") + name;
     return reasons::feature_missing(names) + " (" + unmet + ")";
   }
-  if (!fits && !reserved.empty()) {
+  if (!reserved.empty()) {
     return reasons::reservation_mismatch.of("needs " + need.to_string() +
                                             ", and no agent's reservations allow that (" +
                                             reserved + ")");
   }
-  if (!fits) {
-    return reasons::no_agent_fits(need.to_string(), largest->total.to_string()) +
-           missing_names(registry_.agents(), need);
-  }
-  if (!has_ports) {
+  if (lacks_ports)
     return reasons::no_ports() + ": add ports:[31000-32000] to an agent's --resources";
-  }
-  return {};
+  return reasons::no_agent_fits(need.to_string(), largest->total.to_string()) +
+         missing_names(parts_.state.agents(), need);
 }
 
-Statement JobCore::why_ready(const JobQueueKey& order, std::size_t stage, Listing& listing) const {
-  const JobSpec& job = instances_.record(order).spec;
+Statement PendingReasons::why_ready(const StageKey& key) const {
+  const auto& [order, stage] = key;
+  const JobSpec& job = parts_.instances.record(order).spec;
   const StageSpec& spec = job.stages[stage];
-  if (auto missing = registry::launch_obstacle(registry_, instances_.record(order), spec);
-      !missing.empty()) {
+  if (auto missing = parts_.launch_obstacle(key); !missing.empty()) {
     return missing;
   }
-  const StageFailure failure = failure_of({order, stage});
+  const StageFailure failure = parts_.failures.of(key);
   const bool waits_for_data = failure.refusal.reason == reasons::volume_agent_unavailable ||
                               failure.refusal.reason == reasons::volume_unavailable ||
                               failure.refusal.reason == reasons::volumes_scattered;
   if (waits_for_data || (!spec.settings.colocate.empty() && !failure.refusal.empty()))
     return failure.refusal;
-  const std::size_t agents = registry_.agents().size();
+  const std::size_t agents = parts_.state.agents().size();
   constexpr std::size_t stages_in_step = 16;  // `needs_of_stage` looks at each stage.
-  if (!listing.spend(1 + job.stages.size() / stages_in_step +
-                     (spec.settings.gang || !holds_.empty() ? agents : 0))) {
+  if (!listing_.spend(1 + job.stages.size() / stages_in_step +
+                      (spec.settings.gang || parts_.ledger.holds_agents() ? agents : 0))) {
     return reasons::not_examined(job.id.value());
   }
   const bool needs_ports = !spec.settings.network.ports.empty();
-  const std::vector<std::string> needs = needs_of_stage(job, stage);
-  std::string kind = spec.resources.to_string() + (needs_ports ? " ports" : "");
+  const Filters filters(job, stage);
+  std::string kind =
+      spec.resources.to_string() + " " + std::to_string(spec.settings.network.ports.size());
   if (uses_reserved(spec)) kind += (uses_only_reserved(spec) ? " only " : " with ") + role_of(spec);
-  for (const std::string& need : needs) kind += " " + need;
-  const auto [known, is_new] = listing.surveys.try_emplace(std::move(kind));
-  Listing::Survey& survey = known->second;
+  for (const std::string& need : filters.needs()) kind += " " + need;
+  const auto [known, is_new] = listing_.surveys.try_emplace(std::move(kind));
+  PendingListing::Survey& survey = known->second;
   if (is_new) {
-    listing.spend(agents);
-    survey.why = why_no_agent({order, stage}, needs, listing, survey.away);
+    listing_.spend(agents);
+    survey.why = why_no_agent(key, filters, survey.away);
   }
   if (!survey.why.empty()) return survey.why;
   if (spec.settings.gang && job.kind == JobKind::batch) {
-    if (std::string never = why_gang_never_fits(registry_, spec); !never.empty())
+    if (std::string never = why_gang_never_fits(parts_.state, spec); !never.empty())
       return reasons::gang_too_large.of(never);
   }
   std::string away = survey.away.empty() ? "" : "; " + survey.away;
   if (uses_only_reserved(spec)) away += "; it uses only what is reserved for role " + role_of(spec);
-  away += reservations_.explain(job, spec.resources) + kept_.explain(job, stage, rooms_);
-  if (!connected_) return reasons::scheduler_starting();
-  if (std::string ending = room_maker_.what_for({order, stage}); !ending.empty())
+  away += parts_.reservations.explain(job, spec.resources) + parts_.kept.explain(job, stage);
+  if (!parts_.is_connected) return reasons::scheduler_starting();
+  if (std::string ending = parts_.room_maker.what_for(key); !ending.empty())
     return reasons::preempting.of(ending);
   if (!failure.refusal.empty()) return failure.refusal;
-  if (std::string awaited = why_awaited({order, stage}); !awaited.empty())
+  if (std::string awaited = why_awaited(key); !awaited.empty())
     return reasons::room_awaited.of(awaited);
-  if (std::string held = why_held({order, stage}); !held.empty())
-    return reasons::room_held.of(held);
+  if (std::string held = why_held(key); !held.empty()) return reasons::room_held.of(held);
   if (failure.forbidden) {
     if (failure.forbidden->empty()) {
       return reasons::no_allowed_resources() + away;
     }
     return reasons::placement_forbidden(*failure.forbidden);
   }
-  if (const std::size_t members = instances_.jobs().at(order).stages[stage].ready.size();
+  if (const std::size_t members = parts_.instances.jobs().at(order).stages[stage].ready.size();
       spec.settings.gang && members > 1) {
     return reasons::no_gang_resources(members) + away;
   }
@@ -418,6 +442,71 @@ Statement JobCore::why_ready(const JobQueueKey& order, std::size_t stage, Listin
                                              : " free";
   return reasons::no_free_resources().with("note", away.empty() ? "" : away.substr(2)) + state +
          " at present" + away;
+}
+
+// A step ends with the job that reaches one of these.
+constexpr std::size_t listed_jobs_per_step = 1'000;
+constexpr std::size_t listed_rows_per_step = 1'000;
+constexpr std::size_t examined_agents_per_step = 10'000;
+
+// Returns the jobs for which one of the names is that of the job, its service or one of its tasks.
+std::set<JobQueueKey> jobs_named(const JobNames& known, const std::set<std::string>& names) {
+  std::set<JobQueueKey> jobs;
+  for (const std::string& name : names) {
+    jobs.insert(known.called(name).begin(), known.called(name).end());
+    for (auto dot = name.find('.'); dot != std::string::npos; dot = name.find('.', dot + 1)) {
+      const std::string id = name.substr(0, dot);
+      for (const JobQueueKey& order : known.called(id)) {
+        if (order.job.value() == id) jobs.insert(order);
+      }
+    }
+  }
+  return jobs;
+}
+
+}  // namespace
+
+bool continue_listing(const Parts& parts, Time now, PendingListing& listing) {
+  if (!listing.first) listing.first = jobs_named(parts.instances.names(), listing.named);
+  const std::set<JobQueueKey>& first = *listing.first;
+  const std::vector<wire::TaskRow>& rows = listing.result.rows;
+  std::size_t jobs = 0;
+  const auto is_step_over = [&, rows_before = rows.size(), budget_before = listing.budget] {
+    return jobs >= listed_jobs_per_step || rows.size() - rows_before >= listed_rows_per_step ||
+           budget_before - listing.budget >= examined_agents_per_step;
+  };
+  const auto list = [&](const JobQueueKey& order, bool is_named) {
+    ++jobs;
+    const auto book = parts.instances.jobs().find(order);
+    if (book == parts.instances.jobs().end() || !book->second.active) return;
+    if (listing.only && listing.only != order.job) return;
+    for (std::size_t stage = 0; stage < book->second.stages.size(); ++stage) {
+      // Each stage of a named job has a row, which carries its reason.
+      listing.limit = is_named ? std::max(listing.rows_max, rows.size() + 1) : listing.rows_max;
+      PendingReasons(parts, now, listing).list_pending({order, stage});
+    }
+  };
+  const auto after = [](const std::set<JobQueueKey>& all, const std::optional<JobQueueKey>& last) {
+    return last ? all.upper_bound(*last) : all.begin();
+  };
+
+  for (auto at = after(first, listing.last_named); at != first.end(); ++at) {
+    if (is_step_over()) return false;
+    list(*at, true);
+    listing.last_named = *at;
+  }
+  if (!listing.with_others) return true;
+  const std::set<JobQueueKey>& others = listing.only
+                                            ? parts.instances.names().called(listing.only.value())
+                                            : parts.instances.unplaced();
+  for (auto at = after(others, listing.last_other); at != others.end(); ++at) {
+    if (is_step_over()) return false;
+    if (rows.size() >= listing.rows_max && ++listing.counted > PendingInstances::counted_jobs_max)
+      break;
+    if (!first.contains(*at)) list(*at, false);
+    listing.last_other = *at;
+  }
+  return true;
 }
 
 }  // namespace cluster::jobs

@@ -31,9 +31,10 @@ inline Precedence precedence_of(const JobSpec& job, std::size_t stage) {
 
 // Returns what is left of a team's precedence towards other teams (state/team_importance.hpp).
 Precedence between_teams(const Precedence&);
-// Compares the precedences of two roles, as far as they count against each other.
-std::strong_ordering compare_precedence(const ClusterState&, const Precedence&,
-                                        std::string_view role, const Precedence& other,
-                                        std::string_view other_role);
+// Compares the precedences of two roles, as far as they count against each other. `State` is the
+// state or a view of it.
+template <class State>
+std::strong_ordering compare_precedence(const State&, const Precedence&, std::string_view role,
+                                        const Precedence& other, std::string_view other_role);
 
 }  // namespace cluster::jobs

@@ -8,13 +8,10 @@
 namespace cluster::jobs {
 namespace {
 
-// `JobCore::choose_apart_from` handles the problems that one user's tasks may have caused.
+// `Chooser::choose_apart_from` handles the problems that one user's tasks may have caused.
 bool troubles_everybody(const AgentFacts& facts) {
   return facts.has_problem && !facts.skips_trials;
 }
-
-}  // namespace
-namespace {
 
 // True if one of the rooms `fits`. `misses` remembers the smallest needs for which none did.
 bool search_rooms(std::vector<Resources>& misses, const Resources& need, const auto& rooms,

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "cluster/allocator.hpp"
-#include "master/jobs/stage_agents.hpp"
+#include "master/jobs/fit/stage_agents.hpp"
 #include "master/port_quota.hpp"
 
 namespace cluster::master {
@@ -86,7 +86,6 @@ class Rooms {
 
   // Returns null if nothing is known of the agent.
   const std::vector<AgentFeature>* features_of(const AgentId&) const;
-  const FeaturesOfAgents& features() const { return features_; }
 
  private:
   void update_reserves(const AgentId&, AgentRoom&, const Market&);

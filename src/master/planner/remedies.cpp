@@ -130,7 +130,9 @@ void add_repairs(StageCheck& check, const std::vector<Finding>& findings,
                  std::vector<std::string>& changes) {
   std::size_t tries = 0;
   for (const Finding& finding : findings) {
-    if (finding.obstacle != Obstacle::out_of_service || ++tries > tries_max) continue;
+    const bool is_out =
+        finding.obstacle == Obstacle::out_of_service || finding.obstacle == Obstacle::unusable;
+    if (!is_out || ++tries > tries_max) continue;
     const AgentRecord& agent = *finding.agent;
     if (agent.service == AgentRecord::Service::draining) continue;  // It is meant to be empty.
     if (!check.would_run({.job = nullptr, .repaired = agent.id, .added_like = {}})) continue;

@@ -4,29 +4,13 @@
 #include <tuple>
 #include <utility>
 
-#include "api/rules/spot.hpp"
-#include "master/jobs/bookings/booking_obstacle.hpp"
+#include "master/jobs/bookings/bookings.hpp"
 #include "master/machine_maintenance.hpp"
 #include "master/shared_problems.hpp"
 #include "master/state/team_importance.hpp"
 
 namespace cluster::planner {
 namespace {
-
-std::string standing_of_agent(const AgentRecord& agent) {
-  switch (agent.state) {
-    case AgentRecord::State::unreachable: return "it is unreachable";
-    case AgentRecord::State::gone: return "it was declared gone";
-    case AgentRecord::State::registered: break;
-  }
-  switch (agent.service) {
-    case AgentRecord::Service::deactivated: return "it is deactivated";
-    case AgentRecord::Service::draining: return "it is being drained";
-    case AgentRecord::Service::drained: return "it is drained";
-    case AgentRecord::Service::active: break;
-  }
-  return {};
-}
 
 void add_if_compatible(Resources& sum, const Resources& more) {
   if (sum.compatible(more)) sum += more;
@@ -41,7 +25,8 @@ StageCheck::StageCheck(const ClusterView& state, const master::LiveView& live, c
       job_(job),
       stage_(stage),
       may_name_(std::move(may_name)),
-      bookings_(bookings_in(state.documents)) {
+      ledger_(jobs::ledger_of_bookings(state)) {
+  if (live.held) ledger_.add(*live.held);
   jobs::PlacementRules rules(job.spec, stage);
   for (const auto& [id, other] : state.jobs) {
     if (!is_terminal(other.state)) rules.add_from(other.spec);
@@ -133,22 +118,22 @@ jobs::Executors StageCheck::executors() const {
   return executors;
 }
 
-// Returns why the leader offers nothing of a registered agent.
-std::string StageCheck::blocked_by(const AgentId& agent) const {
-  if (!std::ranges::binary_search(live_.agents, agent)) return "it is not connected";
+// Returns why the leader offers nothing of a registered agent; see `jobs::Candidate`.
+std::optional<std::string> StageCheck::problem_of(const AgentId& agent) const {
+  if (!std::ranges::binary_search(live_.agents, agent)) return "";
   const auto problems = live_.problems.find(agent);
-  if (problems == live_.problems.end()) return {};
+  if (problems == live_.problems.end()) return std::nullopt;
   for (const wire::AgentProblem& problem : problems->second) {
-    if (!problem.blocks_launches) continue;
-    return "it gets no tasks at present: " +
-           (state_.grants.size() == 0 ? problem.message : master::shared_message(problem));
+    if (problem.blocks_launches)
+      return state_.grants.size() == 0 ? problem.message : master::shared_message(problem);
   }
-  return {};
+  return std::nullopt;
 }
 
 std::vector<Finding> StageCheck::examine(const Assumption& assumed) {
   const JobSpec& spec = assumed.job != nullptr ? *assumed.job : job_.spec;
   jobs::StageAgents agents(spec, stage_, executors());
+  agents.filters().respect(ledger_, job_, live_.at);
   for (const auto& [id, other] : state_.jobs) {
     if (!is_terminal(other.state)) agents.rules().add_from(other.spec);
   }
@@ -156,39 +141,19 @@ std::vector<Finding> StageCheck::examine(const Assumption& assumed) {
   std::optional<AgentRecord> changed;  // The record of the agent that is assumed.
   std::vector<Finding> findings;
   const auto add = [&](const AgentRecord& agent, const AgentRecord& shown, bool is_assumed) {
-    Finding finding{.agent = &shown};
     jobs::AgentRoom& room = rooms[agent.id];
-    const std::string problem = is_assumed ? std::string() : blocked_by(shown.id);
-    const BookingRecord* booking = bookings_.against(agent.id, job_, stage_, live_.at);
     AgentResources free = agent.id == shown.id ? free_.at(agent.id) : free_for_jobs(agent);
     room.free = std::move(free.unreserved);
     room.reserved = std::move(free.reserved);
-    std::string mismatch = why_reservations_exclude(spec.stages[stage_], agent);
     const auto features = live_.features.find(shown.id);
-    const std::vector<AgentFeature>* known =
-        features == live_.features.end() ? nullptr : &features->second.get();
-    finding.obstacle = agents.add(agent, known, &room);
-    if (finding.obstacle == Obstacle::away || finding.obstacle == Obstacle::out_of_service) {
-      finding.is_down = master::is_machine_down(state_, agent);
-      finding.why =
-          finding.is_down ? master::machine_down_text(agent.id) : standing_of_agent(agent);
-    } else if (!mismatch.empty()) {
-      finding.obstacle = Obstacle::reserved;
-      finding.why = std::move(mismatch);
-    } else if (finding.obstacle == Obstacle::feature) {
-      if (known != nullptr) finding.why = unmet_need(agents.needs(), *known);
-      if (finding.why.empty()) finding.why = jobs::spot_refusal;
-    } else if (finding.obstacle == Obstacle::executor) {
-      finding.why = "no task of stage " + stage().settings.executor + ", the executor, runs there";
-    } else if (finding.obstacle == Obstacle::none && !problem.empty()) {
-      finding.obstacle = Obstacle::out_of_service;
-      finding.why = problem;
-      room.is_closed = true;
-    } else if (finding.obstacle == Obstacle::none && booking != nullptr) {
-      finding.obstacle = Obstacle::reserved;
-      finding.why = jobs::booking_obstacle(*booking, job_.spec);
-      room.is_closed = true;
-    }
+    const auto problem = is_assumed ? std::nullopt : problem_of(shown.id);
+    jobs::Verdict verdict =
+        agents.add(agent, features == live_.features.end() ? nullptr : &features->second.get(),
+                   &room, problem ? &*problem : nullptr);
+    Finding finding{.agent = &shown, .obstacle = verdict.obstacle, .why = std::move(verdict.why)};
+    finding.is_down =
+        jobs::of_standing.contains(finding.obstacle) && master::is_machine_down(state_, agent);
+    if (finding.is_down) finding.why = master::machine_down_text(agent.id);
     findings.push_back(std::move(finding));
   };
   for (const auto& [id, agent] : state_.agents) {

@@ -9,8 +9,8 @@
 #include <unordered_map>
 #include <vector>
 
-#include "master/jobs/bookings/bookings.hpp"
-#include "master/jobs/stage_agents.hpp"
+#include "master/jobs/fit/stage_agents.hpp"
+#include "master/jobs/held/ledger.hpp"
 #include "master/live_view.hpp"
 #include "master/state/cluster_state.hpp"
 
@@ -63,14 +63,14 @@ class StageCheck {
 
   void count_tasks();
   jobs::Executors executors() const;
-  std::string blocked_by(const AgentId&) const;
+  std::optional<std::string> problem_of(const AgentId&) const;
 
   const ClusterView& state_;
   const master::LiveView& live_;
   const JobRecord& job_;
   const std::size_t stage_;
   const MayName may_name_;
-  const jobs::Bookings bookings_;
+  jobs::Ledger ledger_;
   std::vector<const JobRecord*> jobs_;  // Those whose tasks or rules concern the stage.
   std::vector<Running> running_;
   std::unordered_map<AgentId, AgentResources> free_;

@@ -8,8 +8,9 @@
 #include "api/model/job_reserves.hpp"
 #include "base/check.hpp"
 #include "base/task/spec_rules.hpp"
-#include "master/jobs/stage_agents.hpp"
-#include "master/jobs/volume_reservations.hpp"
+#include "master/jobs/bookings/bookings.hpp"
+#include "master/jobs/fit/filters.hpp"
+#include "master/jobs/held/volume_reservations.hpp"
 #include "master/service_rules/rollout.hpp"
 #include "master/state/document_index.hpp"
 #include "master/state/team_importance.hpp"
@@ -64,14 +65,18 @@ constexpr DocumentIndex<documents::volumes, volume_place_terms> volumes_by_place
 class CapacityCheck {
  public:
   CapacityCheck(const ClusterState& state, const FeaturesByAgent& features, const JobSpec& next,
-                std::vector<ReplacedInstance> running, std::uint32_t wanted)
+                std::vector<ReplacedInstance> running, std::uint32_t wanted, WallTime now)
       : state_(state),
         features_(features),
         next_(next),
         stage_(next.stages.front()),
-        needs_(jobs::StageAgents(next, 0).needs()),
+        record_{.spec = next},
+        ledger_(jobs::ledger_of_bookings(state)),
+        filters_(next, 0),
         running_(std::move(running)),
-        replaced_(std::min<std::size_t>(running_.size(), wanted)) {}
+        replaced_(std::min<std::size_t>(running_.size(), wanted)) {
+    filters_.respect(ledger_, record_, now);
+  }
 
   std::string problem() {
     if (std::ranges::all_of(running_, [&](const auto& one) { return fits_in_place(one); }))
@@ -99,8 +104,7 @@ class CapacityCheck {
   bool fits_in_place(const ReplacedInstance& one) const {
     const StageSpec& before = one.job->stages.front();
     return before.resources.contains(stage_.resources) && role_of(before) == role_of(stage_) &&
-           before.settings.reserved == stage_.settings.reserved &&
-           why_unsuitable(*one.agent).empty();
+           before.settings.reserved == stage_.settings.reserved && judge(*one.agent).fits();
   }
 
   std::string place_anywhere(std::size_t wanted) {
@@ -123,16 +127,16 @@ class CapacityCheck {
                        example);
   }
 
-  std::string why_unsuitable(const AgentRecord& agent) const {
-    std::string why = jobs::PlacementRules::why_never(next_, 0, agent);
-    if (why.empty() && uses_reserved(stage_)) why = why_reservations_exclude(stage_, agent);
+  // An agent that is away keeps the instances with volumes, and `available_on` tells its size.
+  jobs::Verdict judge(const AgentRecord& agent) const {
+    using enum jobs::Obstacle;
     const auto known = features_.find(agent.id);
-    if (why.empty() && known != features_.end()) why = unmet_need(needs_, known->second.get());
-    return why;
+    return filters_.judge({agent, known == features_.end() ? nullptr : &known->second.get()},
+                          {away, out_of_service, size});
   }
 
   std::string obstacle_on(const AgentRecord& agent) {
-    if (std::string why = why_unsuitable(agent); !why.empty()) return why;
+    if (jobs::Verdict verdict = judge(agent); !verdict.fits()) return std::move(verdict.why);
     const Resources& available = available_on(agent);
     if (jobs::has_room_for(stage_, available)) return {};
     Resources missing = stage_.resources;
@@ -229,7 +233,9 @@ class CapacityCheck {
   const FeaturesByAgent& features_;
   const JobSpec& next_;
   const StageSpec& stage_;
-  const std::vector<std::string> needs_;
+  const JobRecord record_;
+  const jobs::Ledger ledger_;  // Other holds of whole agents end by themselves.
+  jobs::Filters filters_;
   const std::vector<ReplacedInstance> running_;
   const std::size_t replaced_;  // This many of the running instances get a successor.
   std::map<AgentId, Resources> available_;
@@ -271,9 +277,9 @@ std::string problem_of_capacity(const ClusterState& state, const FeaturesByAgent
         return old.number == before.current && job != nullptr && is_stateful(job->spec);
       });
   if (!stops_first) return {};
-  const std::string why =
-      CapacityCheck(state, features, *next, running_instances(state, before), service.instances)
-          .problem();
+  const std::string why = CapacityCheck(state, features, *next, running_instances(state, before),
+                                        service.instances, service.deployment->started_at)
+                              .problem();
   if (why.empty()) return {};
   return fmt::format(
       "this version of {} does not fit, so its running instances are not stopped: {}; request "

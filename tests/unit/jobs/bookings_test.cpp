@@ -1,8 +1,8 @@
 // Tests agents that roles have reserved: who runs there before and during the time, which agents
 // are chosen, and how a leader carries it out.
+#include "master/jobs/bookings/bookings.hpp"
 #include "master/jobs/bookings/booking_choice.hpp"
 #include "master/jobs/bookings/booking_keeper.hpp"
-#include "master/jobs/bookings/booking_obstacle.hpp"
 #include "tests/unit/jobs/world.hpp"
 
 namespace cluster::jobs {
@@ -81,11 +81,13 @@ struct BookingWorld : JobWorld {
 TEST_CASE("a project's job is not told who has reserved an agent", "[jobs][bookings]") {
   const BookingRecord booking{.role = "training", .state = BookingState::active};
   JobSpec job{.stages = {stage_of("main", 1)}};
-  CHECK(booking_obstacle(booking, job) == "it is reserved for training");
+  CHECK(why_held({.booking = std::make_shared<const BookingRecord>(booking)}, job) ==
+        "it is reserved for training");
 
   job.stages.front().settings.project = "shop";
 
-  CHECK(booking_obstacle(booking, job) == "it is reserved for another role");
+  CHECK(why_held({.booking = std::make_shared<const BookingRecord>(booking)}, job) ==
+        "it is reserved for another role");
 }
 
 TEST_CASE("before a reservation begins, tasks start there that end in time or give way",
@@ -264,7 +266,9 @@ TEST_CASE("a later reservation takes no offers from the role that has the agent 
   std::vector<BookingRecord> all{world.booking("ads", 1, hours(9)), world.booking("training", 1)};
   for (BookingRecord& booking : all) booking.agents = {"a"};
   all.back().state = BookingState::active;
-  CHECK(Bookings(all).offered_to() == std::map<AgentId, std::string>{{AgentId("a"), "training"}});
+  Ledger ledger(world.state);
+  hold_bookings(all, ledger);
+  CHECK(ledger.offered_to() == std::map<AgentId, std::string>{{AgentId("a"), "training"}});
 }
 
 TEST_CASE("a role can reserve the agents with the volumes of its own services",

@@ -1,7 +1,7 @@
 // Tests that listing and launching tasks costs the same however large their jobs are.
 #include <ctime>
 
-#include "master/jobs/pending_listing.hpp"
+#include "master/jobs/pending.hpp"
 #include "tests/unit/jobs/world.hpp"
 
 namespace cluster::jobs {

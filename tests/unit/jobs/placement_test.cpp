@@ -4,7 +4,7 @@
 #include <set>
 
 #include "base/random.hpp"
-#include "master/jobs/instance_places.hpp"
+#include "master/jobs/fit/instance_places.hpp"
 #include "tests/unit/jobs/world.hpp"
 
 namespace cluster::jobs {
@@ -140,7 +140,7 @@ TEST_CASE("each placement rule allows certain agents", "[jobs][placement]") {
 
   StageAgents stage(job, 0);
   for (const AgentRecord& agent : agents) {
-    REQUIRE(stage.add(agent, nullptr, nullptr) == Obstacle::none);
+    REQUIRE(stage.add(agent, nullptr, nullptr).fits());
   }
   stage.add_tasks(agents[0], job, 0, 2);
   stage.add_tasks(agents[2], job, 0, 1);
@@ -319,7 +319,7 @@ TEST_CASE("rules hold for random clusters, and nothing waits without a reason",
       for (const auto& [key, task] : world.state.tasks()) {
         if (task.agent == id) rooms[id].free -= task.resources;
       }
-      if (stage.add(agent, nullptr, &rooms[id]) == Obstacle::none) possible.push_back(id);
+      if (stage.add(agent, nullptr, &rooms[id]).fits()) possible.push_back(id);
     }
     for (const auto& [id, number] : world.count("web", "agent")) {
       stage.add_tasks(*world.state.find(AgentId(id)), spec, 0, number);

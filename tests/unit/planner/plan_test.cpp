@@ -35,6 +35,33 @@ TEST_CASE("the plan of a drain shows what moves and what has to wait", "[planner
   CHECK(world.summary == "nothing would change");
 }
 
+TEST_CASE("an update that stops instances first cannot count on reserved machines", "[planner]") {
+  PlannerWorld world;
+  world.add("a", "cpus:1");
+  world.deploy(service_job("web", 1, "cpus:1"));
+  world.add("b", "cpus:2");
+  const std::string booked = GENERATE("a", "b");
+  const std::string role = GENERATE("training", "shop");
+  const BookingRecord booking{.name = role,
+                              .role = role,
+                              .from = world.now + std::chrono::hours(1),
+                              .until = world.now + std::chrono::hours(2),
+                              .count = 1,
+                              .agents = {booked}};
+  world.apply(documents::bookings.write(role, booking, 0, world.now));
+  JobSpec larger = service_job("web", 1, "cpus:2");
+  larger.stages.front().settings.role = "shop";
+  ServiceSettings settings;
+  settings.deployment.healthy_min = 0;
+
+  const auto answer = world.plan(to_deploy(larger, settings));
+
+  REQUIRE(answer);
+  const bool is_in_the_way = booked == "b" && role != "shop";
+  CHECK(answer->refusal.empty() == !is_in_the_way);
+  CHECK(answer->summary.starts_with("version 2 of web would replace") == !is_in_the_way);
+}
+
 TEST_CASE("the plan of a deployment shows its steps and its end", "[planner]") {
   PlannerWorld world;
   world.add("a");

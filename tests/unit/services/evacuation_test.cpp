@@ -5,7 +5,7 @@
 #include "api/model/schedule.hpp"
 #include "api/wire/spec_codec.hpp"
 #include "base/text/base64.hpp"
-#include "master/jobs/volume_reservations.hpp"
+#include "master/jobs/held/volume_reservations.hpp"
 #include "tests/unit/services/evacuation_world.hpp"
 
 namespace cluster::services {

@@ -6,8 +6,8 @@
 #include "api/model/format.hpp"
 #include "master/controllers/services/core.hpp"
 #include "master/controllers/services/move_requests.hpp"
+#include "master/jobs/held/volume_reservations.hpp"
 #include "master/jobs/task.hpp"
-#include "master/jobs/volume_reservations.hpp"
 #include "master/parts/volume_claims.hpp"
 #include "tests/unit/services/world.hpp"
 
@@ -129,8 +129,9 @@ TEST_CASE("an instance's resources stay reserved during a move, and its disk for
     allocator.add_framework(jobs_framework(), "*");
     allocator.add_agent(AgentId(agent), all);
     const jobs::Homes homes(world.state);
-    const auto never = [](const auto&...) { return false; };
-    jobs::VolumeReservations(world.state, homes).update(allocator, {never, never}, {});
+    const jobs::JobInstances instances(world.state);
+    jobs::Ledger ledger(world.state);
+    jobs::VolumeReservations(world.state, homes, instances, ledger).update(allocator, {});
     return allocator.available(AgentId(agent)).to_string();
   };
   CHECK(free_on("a0") == all.to_string());  // The task holds them.

@@ -299,7 +299,7 @@ TEST_CASE("a volume is evacuated with its id before its first use after a move",
   world.has("a0", {.id = "y", .superseded_by = GENERATE(0u, 2u)});
   const EvacuationFacts facts{world.state,
                               jobs::Homes(world.state),
-                              jobs::Bookings(bookings_in(world.state.documents())),
+                              jobs::ledger_of_bookings(world.state),
                               ServiceTuning(),
                               {},
                               StatusOf(),

@@ -19,8 +19,8 @@
 
 #include "base/random.hpp"
 #include "master/controllers/services/core.hpp"
+#include "master/jobs/fit/instance_places.hpp"
 #include "master/jobs/homes.hpp"
-#include "master/jobs/instance_places.hpp"
 #include "master/service_rules/rollout.hpp"
 #include "tests/catch.hpp"
 

@@ -10,8 +10,6 @@
 #include "api/model/pool.hpp"
 #include "base/check.hpp"
 #include "base/task/task_ports.hpp"
-#include "master/jobs/stage_agents.hpp"
-#include "master/jobs/task.hpp"
 
 namespace cluster::pools {
 namespace {
@@ -75,11 +73,11 @@ Packer::Packer(const Workload& workload, const ClusterState& state, const std::v
   groups_.reserve(needs.size());
   for (const Need& need : needs) {
     const StageSpec& stage = stage_of(need);
-    // A job that stands in for others has their ports, but not their network mode.
     Group group{.need = need,
-                .features = need.features.empty() ? jobs::needs_of_stage(*need.job, need.stage)
-                                                  : need.features,
+                .filters = {*need.job, need.stage},
                 .amounts = amounts_of(stage.resources, stage.settings.network.ports.size())};
+    // A job that stands in for others has their ports, but not their network mode.
+    if (!need.features.empty()) group.filters.set_needs(need.features);
     for (std::size_t i = 0; i < offers.size(); ++i) {
       const Offer& offer = offers[i];
       const std::uint32_t most = capacity_on(group, offer.agent, offer.features, offer.agent.total);
@@ -108,9 +106,7 @@ std::uint32_t Packer::capacity_on(const Group& group, const AgentRecord& agent,
   const Need& need = group.need;
   // `free` is unreserved.
   const bool suits = !uses_only_reserved(stage_of(need)) &&
-                     jobs::has_room_for(stage_of(need), free) &&
-                     unmet_need(group.features, features).empty() &&
-                     jobs::PlacementRules::why_never(*need.job, need.stage, agent).empty();
+                     group.filters.judge({agent, &features, &free}, jobs::of_standing).fits();
   return suits ? jobs::capacity_for(stage_of(need), free) : 0;
 }
 

@@ -15,8 +15,8 @@
 #include <utility>
 #include <vector>
 
-#include "api/rules/placement_rules.hpp"
 #include "master/controllers/pools/workload.hpp"
+#include "master/jobs/fit/filters.hpp"
 #include "master/state/cluster_state.hpp"
 
 namespace cluster::pools {
@@ -65,7 +65,7 @@ class Packer {
   using Amounts = std::vector<std::int64_t>;  // Thousandths, in the order of `names_`.
   struct Group {
     Need need{};
-    std::vector<std::string> features{};
+    jobs::Filters filters;
     Amounts amounts{};
     double value = 0;  // The lowest price of the share of a machine that one task takes.
     bool needs_one_machine = false;

@@ -15,7 +15,7 @@
 #include "master/job_file_places.hpp"
 #include "master/jobs/bookings/bookings.hpp"
 #include "master/jobs/colocations.hpp"
-#include "master/jobs/stage_agents.hpp"
+#include "master/jobs/fit/filters.hpp"
 #include "master/jobs/task.hpp"
 #include "master/state/backup_holders.hpp"
 #include "master/state/file_holders.hpp"
@@ -95,9 +95,9 @@ Workload::Workload(const ClusterState& state, const master::LiveView& live,
   for (const auto& [key, task] : live.tasks) {
     if (!task.committed) launching_.insert(task.agent);
   }
-  const jobs::Bookings bookings(bookings_in(state.documents()));
+  const jobs::Ledger bookings = jobs::ledger_of_bookings(state);
   for (const auto& [id, agent] : state.agents()) {
-    if (!bookings.of(id).empty()) booked_.insert(id);
+    if (bookings.has_on(id, jobs::HoldKind::booking)) booked_.insert(id);
   }
 }
 
@@ -337,8 +337,7 @@ Resources Workload::overhead_on(const AgentRecord& agent) const {
     const ServiceVersion* version = find_version(service, intended_version(service));
     if (version == nullptr || !version->settings.every_agent) continue;
     const JobRecord* job = state_.find(JobId(version->job));
-    if (job != nullptr && jobs::has_room_for(job->spec.stages.front(), agent.total) &&
-        jobs::PlacementRules::why_never(job->spec, 0, agent).empty())
+    if (job != nullptr && jobs::Filters(job->spec, 0).judge({agent}, jobs::of_standing).fits())
       sum += job->spec.stages.front().resources;
   }
   return sum;

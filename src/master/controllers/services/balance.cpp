@@ -9,7 +9,7 @@
 #include "api/model/holdings.hpp"
 #include "api/model/job_reserves.hpp"
 #include "base/task/task_ports.hpp"
-#include "master/jobs/instance_places.hpp"
+#include "master/jobs/fit/instance_places.hpp"
 #include "master/reserved_use.hpp"
 
 namespace cluster::services {
@@ -26,7 +26,7 @@ struct Place {
 };
 using Places = std::map<AgentId, Place>;
 
-Places places_of(const ClusterState& state, const Instances& now, const jobs::Bookings& bookings,
+Places places_of(const ClusterState& state, const Instances& now, const jobs::Ledger& bookings,
                  WallTime at) {
   Places places;
   for (const auto& [id, agent] : state.agents()) {
@@ -41,12 +41,6 @@ Places places_of(const ClusterState& state, const Instances& now, const jobs::Bo
     if (one.is_wanted && one.is_running) places[one.agent].instances.push_back(&one);
   }
   return places;
-}
-
-bool has_room(const Place& place, const StageSpec& stage) {
-  const NetworkSettings& network = stage.settings.network;
-  return place.free.contains(stage.resources) &&
-         (network.ports.empty() || with_mapped_ports(stage.resources, network, place.free));
 }
 
 Unevenness unevenness_of(const Places& places, InstancePlaces& ranks) {
@@ -75,7 +69,7 @@ Places::iterator next_place(Places& places, InstancePlaces& ranks, const StageSp
     if (!rank) continue;
     const std::pair value{*rank, Scalar() - place->second.free.cpus()};
     if (best != places.end() && value >= best_rank) continue;
-    if (!has_room(place->second, stage)) continue;
+    if (!jobs::has_room_for(stage, place->second.free)) continue;
     best = place;
     best_rank = value;
   }
@@ -123,7 +117,7 @@ Resources unused_on(const ClusterState& state, const AgentRecord& agent, const S
   return free;
 }
 
-MovePlan find_moves(const ClusterState& state, const Instances& now, const jobs::Bookings& bookings,
+MovePlan find_moves(const ClusterState& state, const Instances& now, const jobs::Ledger& bookings,
                     WallTime at, std::uint32_t count) {
   const StageSpec& stage = now.job->spec.stages.front();
   std::map<AgentId, std::uint32_t> used;
@@ -157,8 +151,7 @@ MovePlan find_moves(const ClusterState& state, const Instances& now, const jobs:
 }
 
 Result<AgentId> find_new_home(const ClusterState& state, const Instances& now,
-                              const jobs::Bookings& bookings, WallTime at,
-                              const HomeSearch& search) {
+                              const jobs::Ledger& bookings, WallTime at, const HomeSearch& search) {
   const StageSpec& stage = now.job->spec.stages.front();
   Places places = places_of(state, now, bookings, at);
   places.erase(search.from);
@@ -193,7 +186,7 @@ Result<AgentId> find_new_home(const ClusterState& state, const Instances& now,
   if (!ranks.rank_of(search.wanted, counted)) {
     return none(name + " does not support the service's settings, or a placement rule forbids it");
   }
-  if (!has_room(place, stage)) return none("too little is free on " + name);
+  if (!jobs::has_room_for(stage, place.free)) return none("too little is free on " + name);
   return search.wanted;
 }
 

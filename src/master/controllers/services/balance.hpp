@@ -33,7 +33,7 @@ struct MovePlan {
 // Returns at most `count` moves. Each makes room on an agent for whose instance the place where the
 // job scheduler would start another one is better: a placement rule asks for it, or there are at
 // least two instances less.
-MovePlan find_moves(const ClusterState&, const Instances&, const jobs::Bookings&, WallTime at,
+MovePlan find_moves(const ClusterState&, const Instances&, const jobs::Ledger&, WallTime at,
                     std::uint32_t count);
 
 using FeaturesByAgent = std::map<AgentId, Shared<std::vector<AgentFeature>>>;
@@ -49,7 +49,7 @@ struct HomeSearch {
   std::map<AgentId, std::string> excluded{};  // These cannot attach its volumes, and why.
 };
 // Returns the best agent. The error says why there is none.
-Result<AgentId> find_new_home(const ClusterState&, const Instances&, const jobs::Bookings&,
+Result<AgentId> find_new_home(const ClusterState&, const Instances&, const jobs::Ledger&,
                               WallTime at, const HomeSearch&);
 
 }  // namespace cluster::services

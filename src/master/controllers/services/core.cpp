@@ -41,7 +41,7 @@ ServiceCore::ServiceCore(const ClusterState& state, master::KeyQueue& keys, Time
       logger_(std::move(logger)),
       tuning_(tuning),
       homes_(state),
-      bookings_(bookings_in(state.documents())),
+      bookings_(jobs::ledger_of_bookings(state)),
       evacuator_(state, keys, tuning_, now, logger_) {
   for (const DocumentRecord* row : documents::services.rows(state)) add(row->name, now);
   for (const auto& [id, agent] : state.agents()) follow_drain(id, now);
@@ -77,11 +77,10 @@ void ServiceCore::mark_all_on(const AgentId& agent, Time now) {
 
 // Instances have to leave the agents that other roles have reserved, or may stay again.
 void ServiceCore::on_bookings(Time now) {
-  const jobs::Bookings before =
-      std::exchange(bookings_, jobs::Bookings(bookings_in(state_.documents())));
-  for (const jobs::Bookings* one : {&before, &std::as_const(bookings_)}) {
-    for (const auto& [agent, role] : one->offered_to()) mark_all_on(agent, now);
-  }
+  std::map<AgentId, std::string> booked = bookings_.offered_to();
+  jobs::hold_bookings(bookings_in(state_.documents()), bookings_);
+  booked.merge(bookings_.offered_to());
+  for (const auto& [agent, role] : booked) mark_all_on(agent, now);
 }
 
 void ServiceCore::on(Time now, const std::vector<ClusterEvent>& events) {

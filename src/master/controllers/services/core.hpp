@@ -240,7 +240,7 @@ class ServiceCore {
   const Logger logger_;
   const ServiceTuning tuning_;
   const jobs::Homes homes_;
-  jobs::Bookings bookings_;
+  jobs::Ledger bookings_;
   Evacuator evacuator_;
   std::map<std::string, Live> services_;
   // Any change of an agent, or of an evacuation, concerns these services.

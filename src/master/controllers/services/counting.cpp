@@ -99,7 +99,7 @@ Instances ServiceCore::count_version(Round& round, const ServiceVersion& version
     round.wake(std::max(known.proven_at, now + tuning_.settle_interval));
   };
   const auto judge = [&](const TaskRecord& task, Instance& one) {
-    if (bookings_.that_ends(task.agent, role_of(stage)) != nullptr) one.must_leave = true;
+    if (jobs::is_booked_for_others(bookings_, task.agent, role_of(stage))) one.must_leave = true;
     const std::optional<TaskStatus> status = round.status_of(task);
     Live::Readiness& known = readiness[one.index];
     const Time since = known.attempt == task.job->attempt ? known.since : time_never;

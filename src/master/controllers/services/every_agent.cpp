@@ -10,7 +10,7 @@
 #include "base/task/spec_rules.hpp"
 #include "master/controllers/services/instance_share.hpp"
 #include "master/controllers/services/round.hpp"
-#include "master/jobs/stage_agents.hpp"
+#include "master/jobs/fit/stage_agents.hpp"
 #include "master/service_rules/record.hpp"
 
 namespace cluster::services {
@@ -31,13 +31,12 @@ bool ServiceCore::follow_agents(Round& round) {
   jobs::PlacementRules& placement = agents.rules();
   std::set<AgentId> suitable;
   for (const auto& [id, agent] : state_.agents()) {
-    if (is_leaving(agent) || bookings_.that_ends(id, role_of(job)) != nullptr) continue;
+    if (is_leaving(agent) || jobs::is_booked_for_others(bookings_, id, role_of(job))) continue;
     if (placement.judge(placement.class_of(agent)).broken) continue;
     const auto known = features.find(id);
     const auto* reported = known == features.end() ? nullptr : &known->second.get();
     // A deactivated or unreachable agent keeps the instance that it has.
-    if (occupied.contains(id) || agents.add(agent, reported, nullptr) == jobs::Obstacle::none)
-      suitable.insert(id);
+    if (occupied.contains(id) || agents.add(agent, reported, nullptr).fits()) suitable.insert(id);
   }
   for (auto& [version, now] : round.versions) {
     // An earlier version that is still wanted would only start its instances there again.

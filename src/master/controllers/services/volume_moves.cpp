@@ -9,7 +9,7 @@
 #include "master/controllers/services/evacuation/survey.hpp"
 #include "master/controllers/services/move_requests.hpp"
 #include "master/controllers/services/round.hpp"
-#include "master/jobs/volume_reservations.hpp"
+#include "master/jobs/held/volume_reservations.hpp"
 #include "master/state/volume_sets.hpp"
 
 namespace cluster::services {

@@ -24,7 +24,7 @@ constexpr auto result_lifetime = std::chrono::hours(1);
 
 LeaderFacts::LeaderFacts(const ClusterState& state, master::Core& core, master::Timestamp at)
     : homes_(state),
-      bookings_(bookings_in(state.documents())),
+      bookings_(jobs::ledger_of_bookings(state)),
       status_of_([&core](const TaskRecord& task) { return std::optional(core.status_of(task)); }),
       is_connected_([&core](const AgentId& agent) { return core.is_connected(agent); }),
       news_{.features = [&core] { return core.all_features(); }, .volumes = &core.volume_reports()},

@@ -23,7 +23,7 @@ class LeaderFacts {
 
  private:
   const jobs::Homes homes_;
-  const jobs::Bookings bookings_;
+  const jobs::Ledger bookings_;
   const services::ServiceTuning tuning_{};
   const services::StatusOf status_of_;
   const services::IsConnected is_connected_;

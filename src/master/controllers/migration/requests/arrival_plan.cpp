@@ -178,9 +178,9 @@ class ArrivalPlanner {
     const AgentRecord* agent = view_.agents.get(id);
     const auto features = live_.features.find(id);
     if (agent == nullptr || features == live_.features.end()) return false;
-    const TaskSettings settings = without_job_settings(job.stages.front().settings);
-    return unmet_need(cluster::needs_of(settings), features->second.get()).empty() &&
-           jobs::PlacementRules::why_never(job, 0, *agent).empty();
+    using enum jobs::Obstacle;
+    const jobs::Candidate candidate{*agent, &features->second.get()};
+    return jobs::Filters(job, 0).judge(candidate, {away, out_of_service, size, reserved}).fits();
   }
 
   // Agents that report no volumes are too old to receive one.

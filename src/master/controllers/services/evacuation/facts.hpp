@@ -12,7 +12,7 @@ namespace cluster::services {
 struct EvacuationFacts {
   const ClusterState& state;
   const jobs::Homes& homes;
-  const jobs::Bookings& bookings;
+  const jobs::Ledger& bookings;
   const ServiceTuning& tuning;
   master::Timestamp at;
   const StatusOf& status_of;

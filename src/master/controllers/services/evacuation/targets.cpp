@@ -8,8 +8,8 @@
 #include "api/model/evacuation.hpp"
 #include "api/model/job_reserves.hpp"
 #include "api/model/volume_copy_support.hpp"
-#include "master/jobs/instance_places.hpp"
-#include "master/jobs/volume_reservations.hpp"
+#include "master/jobs/fit/instance_places.hpp"
+#include "master/jobs/held/volume_reservations.hpp"
 
 namespace cluster::services {
 namespace {
@@ -20,6 +20,7 @@ class MemberRules {
   MemberRules(const EvacuationFacts& facts, const AgentId& from, const VolumeSet& set,
               const std::vector<SetMember>& members)
       : facts_(facts), set_(set), members_(members), stand_in_(jobs::stand_in_for(set)) {
+    filters_.set_needs(set.demand.features);
     if (facts.news.features) features_ = facts.news.features();
     if (const auto source = features_.find(from); source != features_.end())
       source_problem_ = why_no_volume_copies(source->second.get());
@@ -41,19 +42,26 @@ class MemberRules {
     const auto no = [](std::string why) { return Error{Errc::not_found, std::move(why)}; };
     if (!source_problem_.empty())
       return no("the volumes cannot leave their agent: " + source_problem_);
-    if (auto why = jobs::PlacementRules::why_never(stand_in_, 0, agent); !why.empty())
-      return no("a placement rule forbids it: " + why);
-    if (auto why = missing_feature(agent.id); !why.empty()) return no(std::move(why));
+    using enum jobs::Obstacle;
+    const auto known = features_.find(agent.id);
+    const auto* features = known == features_.end() ? nullptr : &known->second.get();
+    // The members' roles decide about reservations.
+    const jobs::Verdict verdict = filters_.judge({agent, features}, {size, reserved});
+    if (verdict.obstacle == rule || verdict.obstacle == spot)
+      return no("a placement rule forbids it: " + verdict.why);
+    if (!verdict.fits()) return no(verdict.why);
+    if (auto why = features == nullptr ? "" : why_no_volumes(*features); !why.empty())
+      return no(std::move(why));
     bool has_room = free.contains(stand_in_.stages.front().resources);
     for (const SetMember& member : members_) {
       const JobRecord* job = facts_.state.find(member.job->id);
       if (job == nullptr || job->spec.kind != JobKind::service) continue;
-      if (auto why = why_reservations_exclude(member.job->stages[member.stage], agent);
-          !why.empty())
-        return no(std::move(why));
-      has_room = has_room && jobs::has_room_for(member.job->stages[member.stage], free);
-      if (facts_.bookings.against(agent.id, *job, 0, facts_.at.wall) != nullptr)
-        return no("it is reserved for another role");
+      jobs::Filters filters(*member.job, member.stage);
+      filters.respect(facts_.bookings, *job, facts_.at.wall);
+      const jobs::Verdict its = filters.judge({.agent = agent, .free = &free}, {rule});
+      if (its.obstacle == reserved) return no(its.why);
+      if (its.obstacle == held) return no("it is reserved for another role");
+      has_room = has_room && its.fits();
     }
     if (!has_room) return no("it has no room for " + set_.demand.resources);
     std::uint64_t missing = 0;
@@ -66,15 +74,12 @@ class MemberRules {
   }
 
  private:
-  std::string missing_feature(const AgentId& agent) const {
-    const auto known = features_.find(agent);
-    if (known == features_.end()) return {};
-    std::string why = unmet_need(set_.demand.features, known->second.get());
-    if (why.empty()) why = why_no_volume_copies(known->second.get());
+  std::string why_no_volumes(const std::vector<AgentFeature>& features) const {
+    std::string why = why_no_volume_copies(features);
     for (const SetMember& member : members_) {
       if (!why.empty() || set_.external.empty()) break;
       why = why_inaccessible(facts_.homes.of(member.job->service).volumes, *member.job,
-                             member.instance, known->second.get());
+                             member.instance, features);
     }
     return why;
   }
@@ -83,6 +88,7 @@ class MemberRules {
   const VolumeSet& set_;
   const std::vector<SetMember>& members_;
   const JobSpec stand_in_;
+  jobs::Filters filters_{stand_in_, 0};
   FeaturesByAgent features_;
   std::string source_problem_;
   std::map<JobId, jobs::InstancePlaces> places_;

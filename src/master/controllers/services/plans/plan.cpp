@@ -30,10 +30,9 @@ using Kind = Happening::Kind;
 
 constexpr std::size_t steps_max = 1000;  // In an answer.
 
-// Returns the time of the latest launch or end of a job or task. A plan does not depend on the
-// exact time, and the state has no other clock.
-WallTime time_of(const ClusterView& view) {
-  WallTime latest{};
+// Returns the time of the view. An earlier leader's clock may have been ahead of it.
+WallTime time_of(const ClusterView& view, const master::LiveView& live) {
+  WallTime latest = live.at;
   for (const auto& [id, job] : view.jobs) {
     latest = std::max({latest, job.submitted_at, job.ended_at});
   }
@@ -337,7 +336,8 @@ Result<wire::PlanAnswer> plan(const ClusterView& view, const master::LiveView& l
   if (!request.deploy && request.drain.empty()) {
     return wrong("there is nothing to plan; name a job file, or agents to drain");
   }
-  Simulation simulation(view, live, time_of(view));
+  Simulation simulation(view, live, time_of(view, live));
+  if (live.held) simulation.inherit(*live.held);
   simulation.run();  // The plan leaves out what happens anyway.
   std::set<std::string> waited_before;
   for (const Happening& one : simulation.take_happenings()) {

@@ -49,6 +49,8 @@ class Simulation {
   // Lets this much time pass. Without services, only the job scheduler acts.
   void run_for(Duration, bool with_services);
 
+  // Holds the agents that the leader holds for waiting tasks. Call it before anything runs.
+  void inherit(const jobs::HeldRooms& held) { jobs_->inherit(held); }
   // Registers a new agent.
   void add_agent(const AgentRecord&, Shared<std::vector<AgentFeature>>);
   // Nothing is free on a hidden agent, but the state does not change.
