@@ -38,6 +38,7 @@ void JobCore::on(Time now, WallTime, const ClientTell& news, JobEffects& effects
 void JobCore::on(Time now, WallTime wall, const std::vector<ClusterEvent>& events,
                  JobEffects& effects) {
   clock_ = {.now = now, .wall = wall};
+  has_inherited_search_ = false;
   for (const ClusterEvent& event : events) {
     parts_.instances.on(event, now, wall);
     parts_.groups.on(event);
@@ -180,7 +181,7 @@ Time JobCore::run_round(Round& round, const Failures::Refusals& refusals) {
   if (end_inherited()) round.wake_at(round.now);
   if (!is_limited_) {
     Preemption(round, parking).make_room();
-    round.wake_at(parts_.backfill.review(round.now, round.market));
+    if (!has_inherited_search_) round.wake_at(parts_.backfill.review(round.now, round.market));
   }
   placer.finish();
   return std::min({round.next, parts_.rooms.next_trial(), parts_.room_maker.deadline(round.now),
@@ -217,6 +218,7 @@ void JobCore::update_charges(Time now, Allocator& allocator) {
 
 // This core preempts by itself. Its policies do not know the other rows, and so leave them alone.
 void JobCore::inherit(const HeldRooms& held) {
+  has_inherited_search_ = true;
   for (Hold row : held.rows) {
     if (row.holder.kind == HoldKind::preemption) continue;
     row.holder.name = "inherited";

@@ -86,7 +86,8 @@ class JobCore {
   Parts parts_;
   OverdueOffers overdue_offers_{parts_};
   std::map<Holder, StageKey> inherited_;
-  master::Timestamp clock_;  // As of the last input that had both times.
+  bool has_inherited_search_ = false;  // No search for backfill is needed until the state changes.
+  master::Timestamp clock_;            // As of the last input that had both times.
   // Something has changed since the last round that may give a waiting instance a place.
   bool is_round_due_ = true;
   bool is_limited_ = false;       // See `Dispatcher::is_limited`.

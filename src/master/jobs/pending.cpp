@@ -333,29 +333,28 @@ Statement PendingReasons::why_no_agent(const StageKey& key, const Filters& filte
     if (fits && listing_.held_back.empty()) break;
     if (fits && !listing_.held_back.contains(id)) continue;
     const Candidate candidate = candidate_of(agent);
-    const Verdict verdict =
-        filters.judge(candidate, {Obstacle::out_of_service, Obstacle::spot, Obstacle::rule});
+    const Verdict verdict = filters.judge(
+        candidate, {Obstacle::out_of_service, Obstacle::size, Obstacle::spot, Obstacle::rule});
     if (verdict.obstacle == Obstacle::away) continue;
+    const bool is_active = agent.service == AgentRecord::Service::active;
+    const auto size_of = [](const AgentRecord& one) {
+      return std::pair(one.total.cpus(), one.total.mem());
+    };
+    if (is_active && (largest == nullptr || size_of(agent) > size_of(*largest))) largest = &agent;
+    if (!agent.total.contains(need)) continue;  // A lack of mapped ports is named last.
     if (verdict.obstacle == Obstacle::reserved) {
       if (reserved.empty() || !agent.reservations.empty())
         reserved = "agent " + id.value() + ": " + verdict.why;
-    } else if (verdict.obstacle == Obstacle::size) {
-      lacks_ports |= agent.total.contains(need);
-    } else if (agent.service != AgentRecord::Service::active) {
+    } else if (!is_active) {
       paused = unavailable(id) + " is " + registry::to_string(agent.service);
     } else if (verdict.obstacle == Obstacle::feature) {
       unmet = "agent " + id.value() + ": " + verdict.why;
     } else if (verdict.fits()) {
-      fits = true;
+      (has_room_for(parts_.spec_of(key), agent.total) ? fits : lacks_ports) = true;
     } else if (candidate.problem->empty()) {
       absent = id;
     } else {
       blocked = unavailable(id) + " gets no tasks at present: " + *candidate.problem;
-    }
-    if (agent.service != AgentRecord::Service::active) continue;
-    if (largest == nullptr || std::pair(agent.total.cpus(), agent.total.mem()) >
-                                  std::pair(largest->total.cpus(), largest->total.mem())) {
-      largest = &agent;
     }
   }
   if (absent) away = "agent " + absent.value() + " is not connected";

@@ -25,7 +25,8 @@ class BusyCluster : public jobs::JobWorld {
     const bool is_large = random_.chance(1, 10);
     for (std::uint64_t left = is_large ? 1 : random_.below(4); left > 0; --left) {
       StageSpec stage = jobs::stage_of("main", 1, is_large ? "cpus:4" : "cpus:1");
-      if (is_large && random_.chance(1, 2)) stage.settings.task_class = TaskClass::batch;
+      if (is_large && random_.chance(1, 3)) stage.settings.task_class = TaskClass::batch;
+      if (is_large && random_.chance(2, 3)) stage.settings.role = "large";
       if (random_.chance(1, 2)) stage.settings.time_max = std::chrono::seconds(60);
       if (is_large || core->pending(now).total < 2) submit(job_with(stage));
     }
@@ -117,7 +118,7 @@ class BusyCluster : public jobs::JobWorld {
 TEST_CASE("plan and why agree with what the scheduler then does", "[planner][property]") {
   std::map<Obstacle, int> seen;
   int decided_by_holds = 0;
-  for (std::uint64_t seed = 1; seed <= 25; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     BusyCluster cluster(seed);
     for (int step = 0; step < 40; ++step) {
       CAPTURE(seed, step);
