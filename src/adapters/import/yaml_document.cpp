@@ -1,12 +1,12 @@
 #include <yaml.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <map>
 #include <utility>
 
 #include "adapters/import/document.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::importing {
 namespace {
@@ -38,17 +38,10 @@ Json plain_scalar(std::string_view text) {
   const bool may_be_number =
       !is_octal && text.find_first_not_of("0123456789.eE+-") == text.npos && text[0] != 'e';
   if (!may_be_number) return text;
-  const char* end = text.data() + text.size();
-  const auto is_all = [&](const std::from_chars_result& read) {
-    return read.ec == std::errc{} && read.ptr == end;
-  };
-  std::int64_t whole = 0;
-  if (is_all(std::from_chars(text.data(), end, whole))) {
-    return whole < 0 ? Json(whole) : Json(static_cast<std::uint64_t>(whole));
-  }
-  double number = 0;
-  const bool is_number = is_all(std::from_chars(text.data(), end, number)) && std::isfinite(number);
-  return is_number ? Json(number) : Json(text);
+  if (const auto whole = to_number<std::int64_t>(text))
+    return *whole < 0 ? Json(*whole) : Json(static_cast<std::uint64_t>(*whole));
+  const auto number = to_number<double>(text);
+  return number && std::isfinite(*number) ? Json(*number) : Json(text);
 }
 
 Json go_scalar(std::string_view text) {
@@ -59,12 +52,10 @@ Json go_scalar(std::string_view text) {
   for (const auto& [prefix, base] :
        {Base{"0x", 16}, Base{"0o", 8}, Base{"0b", 2}, Base{"0", 8}, Base{"", 10}}) {
     if (!digits.starts_with(prefix)) continue;
-    const char* end = digits.data() + digits.size();
-    std::uint64_t number = 0;
-    const auto read = std::from_chars(digits.data() + prefix.size(), end, number, base);
-    if (read.ec != std::errc{} || read.ptr != end) continue;
-    if (text.front() != '-') return number;
-    if (number <= INT64_MAX) return -static_cast<std::int64_t>(number);
+    const auto number = to_number<std::uint64_t>(digits.substr(prefix.size()), base);
+    if (!number) continue;
+    if (text.front() != '-') return *number;
+    if (*number <= INT64_MAX) return -static_cast<std::int64_t>(*number);
   }
   return plain_scalar(text);
 }

@@ -3,18 +3,10 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/text/parse.hpp"
+
 namespace cluster::marathon {
 namespace {
-
-std::vector<std::string_view> split(std::string_view text, char separator) {
-  std::vector<std::string_view> parts;
-  while (true) {
-    const std::size_t end = text.find(separator);
-    parts.push_back(text.substr(0, end));
-    if (end == text.npos) return parts;
-    text.remove_prefix(end + 1);
-  }
-}
 
 // Letters and digits, with hyphens between them.
 bool is_label(std::string_view text) {
@@ -25,14 +17,14 @@ bool is_label(std::string_view text) {
 }
 
 // Labels with dots between them.
-bool is_segment(std::string_view text) { return std::ranges::all_of(split(text, '.'), is_label); }
+bool is_segment(std::string_view text) { return std::ranges::all_of(split(text, "."), is_label); }
 
 }  // namespace
 
 std::string absolute_id(std::string_view id, std::string_view group) {
   std::vector<std::string_view> segments;
   const auto add = [&](std::string_view path) {
-    for (std::string_view segment : split(path, '/')) {
+    for (std::string_view segment : split(path, "/")) {
       if (segment.empty() || segment == ".") continue;
       if (segment != "..") {
         segments.push_back(segment);
@@ -53,7 +45,7 @@ std::string problem_of_id(std::string_view id) {
   if (id.size() > size_max)
     return "'" + std::string(id.substr(0, 100)) + "...' has over 256 characters";
   const bool is_right = id.size() > 1 && id.front() == '/' &&
-                        std::ranges::all_of(split(id.substr(1), '/'), is_segment);
+                        std::ranges::all_of(split(id.substr(1), "/"), is_segment);
   if (is_right) return {};
   return "'" + std::string(id.substr(0, 100)) +
          "' is no id; write lower case letters, digits, '-' and '.', with '/' between groups: "

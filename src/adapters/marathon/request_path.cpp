@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "adapters/marathon/path_id.hpp"
+#include "base/text/parse.hpp"
 #include "runtime/http/parameters.hpp"
 #include "runtime/http/target.hpp"
 
@@ -34,13 +35,8 @@ bool is_marathon_path(std::string_view path) {
 }
 
 RequestPath read_path(std::string_view path) {
-  std::vector<std::string> segments;
   path.remove_prefix(std::min(api_path.size(), path.size()));
-  while (!path.empty()) {
-    const std::size_t slash = std::min(path.find('/'), path.size());
-    if (slash > 0) segments.emplace_back(path.substr(0, slash));
-    path.remove_prefix(std::min(slash + 1, path.size()));
-  }
+  std::vector<std::string> segments = split<std::string>(path, "/", EmptyFields::drop);
   RequestPath result;
   if (segments.empty()) return result;
   result.kind = segments.front();
@@ -95,15 +91,13 @@ RequestPath read_path(std::string_view path) {
 
 std::vector<std::string> values_of(const HttpRequest& request, std::string_view parameter) {
   std::vector<std::string> values;
-  std::string_view query = request.target;
-  query.remove_prefix(std::min(query.find('?'), query.size()));
-  while (!query.empty()) {
-    query.remove_prefix(1);  // "?" or "&"
-    const std::size_t end = std::min(query.find('&'), query.size());
-    for (auto& [name, value] : http::parse_form(query.substr(0, end))) {
+  const std::string_view target = request.target;
+  const std::size_t mark = target.find('?');
+  if (mark == target.npos) return values;
+  for (const std::string_view pair : split(target.substr(mark + 1), "&")) {
+    for (auto& [name, value] : http::parse_form(pair)) {
       if (name == parameter) values.push_back(value);
     }
-    query.remove_prefix(end);
   }
   return values;
 }

@@ -3,7 +3,6 @@
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
 
-#include <charconv>
 #include <cmath>
 #include <cstdint>
 #include <limits>
@@ -12,6 +11,7 @@
 
 #include "base/text/base64.hpp"
 #include "base/text/json_text.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::mesos {
 namespace {
@@ -29,21 +29,13 @@ std::string expected(std::string_view what, const Json& value) {
   return ": write " + std::string(what) + ", not " + shown;
 }
 
-template <class T>
-std::optional<T> parse_all(const std::string& text) {
-  T value{};
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (failure != std::errc{} || end != text.data() + text.size() || text.empty()) return {};
-  return value;
-}
-
 std::optional<double> double_of(const Json& json) {
   if (json.is_number()) return json.get<double>();
   if (!json.is_string()) return {};
   const auto& text = json.get_ref<const std::string&>();
   if (text == "Infinity") return std::numeric_limits<double>::infinity();
   if (text == "-Infinity") return -std::numeric_limits<double>::infinity();
-  const auto value = parse_all<double>(text);
+  const auto value = to_number<double>(text);
   return value && std::isfinite(*value) ? value : std::nullopt;
 }
 
@@ -59,7 +51,7 @@ std::optional<T> integer_of(const Json& json) {
     return std::in_range<T>(value) ? std::optional(static_cast<T>(value)) : std::nullopt;
   }
   if (json.is_string()) {
-    if (auto value = parse_all<T>(json.get_ref<const std::string&>())) return value;
+    if (auto value = to_number<T>(json.get_ref<const std::string&>())) return value;
   }
   const auto value = double_of(json);
   // Both limits are powers of two, so they are exact.

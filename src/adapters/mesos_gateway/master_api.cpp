@@ -10,6 +10,7 @@
 #include "adapters/operator_api/compressed_body.hpp"
 #include "adapters/operator_api/master/master_endpoints.hpp"
 #include "adapters/operator_api/master/master_info.hpp"
+#include "adapters/operator_api/page_response.hpp"
 #include "adapters/scheduler_api/api.hpp"
 #include "adapters/scheduler_api/stream_id.hpp"
 #include "adapters/scheduler_api/task_groups.hpp"
@@ -155,8 +156,7 @@ class MesosMasterApi final : public HttpApi {
     reply = guarded(std::move(reply), caller_of(request));
     if (used_tools_ != nullptr && used_tools_->handle(request, reply)) return;
     if (path == "/version") {
-      return reply->respond({.content_type = "application/json",
-                             .body = std::string("{\"version\":\"") + mesos_version + "\"}"});
+      return reply->respond({.content_type = "application/json", .body = version_page()});
     }
     reply->respond(used_tools_ == nullptr ? refusal(503, "The master is starting")
                                           : refusal(404, "No such endpoint"));

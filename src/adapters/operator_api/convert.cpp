@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cmath>
 #include <cstring>
 #include <utility>
 
 #include "adapters/mesos/task_message.hpp"
 #include "adapters/operator_api/reservations.hpp"
+#include "base/text/parse.hpp"
 #include "node/gateway/agent_address.hpp"
 
 namespace cluster::gateway {
@@ -55,11 +55,8 @@ std::map<std::string, std::string> labels_and_attributes(const AgentRecord& agen
 }
 
 std::optional<double> number_of(const std::string& attribute) {
-  double number = 0;
-  const char* end = attribute.data() + attribute.size();
-  const auto read = std::from_chars(attribute.data(), end, number);
-  const bool is_number = read.ec == std::errc() && read.ptr == end && std::isfinite(number);
-  return is_number ? std::optional(number) : std::nullopt;
+  const auto number = to_number<double>(attribute);
+  return number && std::isfinite(*number) ? number : std::nullopt;
 }
 
 void append(const std::map<std::string, std::string>& attributes, AttributeList& to) {

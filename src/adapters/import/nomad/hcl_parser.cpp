@@ -1,10 +1,10 @@
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <utility>
 
 #include "adapters/import/nomad/hcl.hpp"
 #include "adapters/import/nomad/hcl_scanner.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::importing {
 namespace {
@@ -298,14 +298,8 @@ class HclParser : HclScanner {
     const std::size_t begin = at_;
     while (std::isalnum(static_cast<unsigned char>(peek())) != 0 || peek() == '.') ++at_;
     const std::string number = since(begin);
-    const char* end = number.data() + number.size();
-    const auto is_all = [&](const std::from_chars_result& read) {
-      return read.ec == std::errc{} && read.ptr == end;
-    };
-    std::uint64_t whole = 0;
-    double part = 0;
-    if (is_all(std::from_chars(number.data(), end, whole))) return {.value = whole};
-    if (is_all(std::from_chars(number.data(), end, part))) return {.value = part};
+    if (const auto whole = to_number<std::uint64_t>(number)) return {.value = *whole};
+    if (const auto part = to_number<double>(number)) return {.value = *part};
     at_ = begin;
     fail("'" + number.substr(0, 40) + "' is no number; put text in quotes");
     return {};

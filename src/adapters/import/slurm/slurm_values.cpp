@@ -1,11 +1,11 @@
 #include "adapters/import/slurm/slurm_values.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 
 #include "base/task/array_numbers.hpp"
 #include "base/task/spec_rules.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::importing::slurm {
 namespace {
@@ -13,11 +13,8 @@ namespace {
 constexpr std::int64_t slurm_number_max = 10'000'000;
 
 std::optional<std::int64_t> slurm_number(std::string_view text) {
-  std::int64_t number = 0;
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), number);
-  const bool is_whole = failure == std::errc() && end == text.data() + text.size();
-  return is_whole && number >= 0 && number <= slurm_number_max ? std::optional(number)
-                                                               : std::nullopt;
+  const auto number = to_number<std::int64_t>(text);
+  return number && *number >= 0 && *number <= slurm_number_max ? number : std::nullopt;
 }
 
 std::vector<std::string_view> parts_between(std::string_view text, char separator) {

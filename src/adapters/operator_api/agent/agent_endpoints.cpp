@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <optional>
 #include <set>
 #include <utility>
@@ -14,6 +13,7 @@
 #include "agentlib/agent_parts.hpp"
 #include "agentlib/core.hpp"
 #include "base/text/json_writer.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -43,11 +43,8 @@ std::optional<std::int64_t> number_in(const HttpRequest& request, const char* na
                                       std::int64_t otherwise) {
   const auto found = request.parameters.find(name);
   if (found == request.parameters.end()) return otherwise;
-  const std::string& text = found->second;
-  std::int64_t value = 0;
-  const auto read = std::from_chars(text.data(), text.data() + text.size(), value);
-  const bool is_number = read.ec == std::errc() && read.ptr == text.data() + text.size();
-  return is_number && value >= -1 ? std::optional(value) : std::nullopt;
+  const auto value = to_number<std::int64_t>(found->second);
+  return value && *value >= -1 ? value : std::nullopt;
 }
 
 std::string file_part_page(std::string_view data, std::uint64_t offset) {

@@ -1,24 +1,21 @@
 #include "adapters/operator_api/master/master_info.hpp"
 
-#include <charconv>
+#include "base/text/parse.hpp"
 
 namespace cluster::gateway {
 namespace {
 
 // The address in network order, as MasterInfo has it; 0 if it is not one of IPv4.
 std::uint32_t packed_address(const std::string& address) {
-  std::array<std::uint8_t, 4> bytes{};
-  const char* at = address.data();
-  const char* end = at + address.size();
-  for (std::size_t i = 0; i < bytes.size(); ++i) {
-    if (i > 0 && (at == end || *at++ != '.')) return 0;
-    const auto read = std::from_chars(at, end, bytes[i]);
-    if (read.ec != std::errc()) return 0;
-    at = read.ptr;
-  }
+  const std::vector<std::string_view> parts = split(address, ".");
+  if (parts.size() != 4) return 0;
   std::uint32_t packed = 0;
-  for (std::size_t i = bytes.size(); i > 0; --i) packed = packed << 8 | bytes[i - 1];
-  return at == end ? packed : 0;
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    const auto byte = to_number<std::uint8_t>(parts[i]);
+    if (!byte) return 0;
+    packed |= std::uint32_t{*byte} << (8 * i);
+  }
+  return packed;
 }
 
 }  // namespace
