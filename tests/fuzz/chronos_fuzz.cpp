@@ -35,7 +35,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const auto& requests = std::get<chronos::Changes>(plan).requests;
     CLUSTER_CHECK(!requests.empty(), "without schedules, only new ones are accepted");
   }
-  const auto note = marathon::parse_json(body);
+  const auto note = json::parse_json(body);
   ScheduleRecord record{.name = "a", .notes = {{chronos::job_note, body}}};
   static_cast<void>(chronos::job_of_schedule(record));
   return 0;

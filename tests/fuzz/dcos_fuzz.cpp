@@ -30,8 +30,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     CLUSTER_CHECK(to->target.starts_with('/'), "a forwarded target is a path");
   static_cast<void>(parse_api_setting(path));
 
-  const auto options = marathon::parse_json(line());
-  const auto schema = marathon::parse_json(line());
+  const auto options = json::parse_json(line());
+  const auto schema = json::parse_json(line());
   if (!options || !schema) return 0;
   if (const auto all = dcos::complete_options(*schema, *options)) {
     const auto app = dcos::render_app({.app_template = line()}, *all);

@@ -52,7 +52,7 @@ void load_manifest(const std::string& text) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string text(data, data + size);
-  if (const auto body = marathon::parse_json(text); body && body->is_object()) convert(*body);
+  if (const auto body = json::parse_json(text); body && body->is_object()) convert(*body);
   constexpr std::array own{"Cmd",          "Entrypoint",  "Env",         "Volumes",
                            "ExposedPorts", "Healthcheck", "StopTimeout", "NetworkingConfig"};
   constexpr std::array host{"Binds",         "Mounts",     "PortBindings", "Memory", "Ulimits",
@@ -75,7 +75,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   static_cast<void>(decode_container(text, 1));
   match_path("/images/*/json", without_version(text));
   if (auto keys = DetachKeys::parse(text)) keys->filter(text);
-  if (marathon::parse_json(text)) load_manifest(text);
+  if (json::parse_json(text)) load_manifest(text);
   for (const char* verb : {"", "ENV ", "VOLUME ", "CMD "})
     static_cast<void>(with_image_changes(body, {verb + text}));
   if (const auto record = parse_job_network(text))

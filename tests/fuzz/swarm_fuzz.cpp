@@ -41,7 +41,7 @@ void read_note(const std::string& note) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   read_note(std::string(data, data + size));
   if (size < 3) return 0;
-  static const Json valid = marathon::parse_json(valid_note).value();
+  static const Json valid = json::parse_json(valid_note).value();
   static const Json leaves = valid.flatten();
   Json::json_pointer place(
       std::next(leaves.begin(), data[0] % static_cast<int>(leaves.size())).key());
@@ -50,6 +50,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const Json values = {nullptr, true, -1, 1e300, text, Json::array({text}), {{text, text}}};
   Json note = valid;
   note[place] = values[data[2] % values.size()];
-  read_note(marathon::printed(note));
+  read_note(printed(note));
   return 0;
 }

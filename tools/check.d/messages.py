@@ -24,7 +24,7 @@ ALLOWED: dict[str, dict[str, int]] = {
     "All masters must apply an entry alike, so the words are part of the state's format.": {
         "src/api/model/task_ends.hpp": 3, "src/master/state/apply_outputs.cpp": 3},
     "The same process has marked the text with a constant.": {
-        "src/adapters/marathon/api_defaults.cpp": 1, "src/master/state/revisions.cpp": 1},
+        "src/master/state/revisions.cpp": 1},
 }
 SENTENCES = ("src/base/reasons/sentence", "src/formats/sentences/")
 

@@ -16,7 +16,6 @@ namespace {
 
 using gateway::HttpRequest;
 using gateway::HttpResponse;
-using marathon::Finding;
 using marathon::refusal;
 using wire::ScheduleAction;
 
@@ -34,21 +33,10 @@ wire::AdminBody change_of(const std::string& schedule, ScheduleAction action) {
   return wire::ChangeScheduleRequest{.name = schedule, .action = action};
 }
 
-// "schedule has three parts, ...; constraints/0 is no constraint"
-HttpResponse refusal_of(const marathon::Findings& findings) {
-  std::string text;
-  for (const Finding& finding : findings) {
-    if (!finding.is_refusal) continue;
-    const std::string place = finding.place.empty() ? "the job" : finding.place.substr(1);
-    text += (text.empty() ? "" : "; ") + place + " " + finding.what;
-  }
-  return refusal(400, text);
-}
-
 // `follows`: the job runs after others.
 Plan plan_definition(const ClusterState& state, const std::string& body, bool follows, WallTime now,
                      const std::string& project) {
-  const auto definition = marathon::parse_json(body);
+  const auto definition = parse_json(body);
   if (!definition) return refusal(400, "Invalid JSON: " + definition.error().context);
   ConvertedJob converted = convert_job(*definition, now);
   if (follows && converted.parents.empty()) {
@@ -63,7 +51,8 @@ Plan plan_definition(const ClusterState& state, const std::string& body, bool fo
     if (!known || job_of_schedule(*known) == parent) continue;
     converted.findings.push_back({"/parents", "have '" + parent + "', which is no job"});
   }
-  if (marathon::has_refusal(converted.findings)) return refusal_of(converted.findings);
+  const std::string refusals = refusals_text(converted.findings, {.root = "the job", .step = '/'});
+  if (!refusals.empty()) return refusal(400, refusals);
   const std::string job = std::exchange(converted.job.name, schedule_name(converted.job.name));
   if (!project.empty()) {
     converted.job.schedule = converted.schedule;  // It names the parents.
@@ -79,7 +68,7 @@ Plan plan_definition(const ClusterState& state, const std::string& body, bool fo
   wire::DeployRequest deploy{
       .job = std::move(converted.job), .settings = {}, .schedule = std::move(converted.schedule)};
   if (!converted.is_disabled) deploy.start_grace = converted.start_grace;
-  deploy.settings.notes[job_note] = marathon::printed(*definition);
+  deploy.settings.notes[job_note] = printed(*definition);
   Changes changes{.notes = std::move(converted.findings)};
   const std::string name = deploy.job.name;
   const bool was_disabled = known && known->is_paused;
@@ -102,9 +91,7 @@ Plan plan_definition(const ClusterState& state, const std::string& body, bool fo
 
 std::string schedule_of_request(const HttpRequest& request, const RequestPath& path) {
   if (!is_definition(request, path)) return schedule_name(path.job);
-  const auto definition = marathon::parse_json(request.body);
-  const Json name =
-      definition && definition->is_object() ? definition->value("name", Json()) : Json();
+  const Json name = field_in(parse_object(request.body), "name");
   return name.is_string() ? schedule_name(name.get<std::string>()) : "";
 }
 

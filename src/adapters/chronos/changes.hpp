@@ -17,7 +17,7 @@ namespace cluster::chronos {
 struct Changes {
   // They are made one after the other. If one fails, the rest is not made.
   std::vector<wire::AdminBody> requests{};
-  marathon::Findings notes{};  // Fields without an effect here.
+  json::Findings notes{};  // Fields without an effect here.
 };
 // A response means that nothing is to be changed.
 using Plan = std::variant<Changes, gateway::HttpResponse>;

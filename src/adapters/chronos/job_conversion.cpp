@@ -16,7 +16,6 @@
 namespace cluster::chronos {
 namespace {
 
-using marathon::FieldReader;
 using JobFields = FieldReader<job_fields>;
 
 constexpr std::string_view schedule_form = "as in R/2026-01-01T02:00:00Z/PT24H";
@@ -144,8 +143,7 @@ Json app_of(JobFields& in, Findings& findings) {
   app["uris"] = in.texts("uris");
   app["fetch"] = Json::array();
   in.each("fetch", [&](const Json& item, const std::string& place) {
-    if (!item.is_object())
-      return findings.push_back(marathon::fatal_finding(place, "is an object"));
+    if (!item.is_object()) return findings.push_back(fatal_finding(place, "is an object"));
     Json file = item;
     if (!file.contains("extract")) file["extract"] = false;
     app["fetch"].push_back(std::move(file));
@@ -154,7 +152,7 @@ Json app_of(JobFields& in, Findings& findings) {
   in.each("constraints", [&](const Json& item, const std::string& place) {
     if (!item.is_array() || item.size() != 3 || !item[1].is_string()) {
       return findings.push_back(
-          marathon::fatal_finding(place, "has three parts, as in [\"rack\", \"EQUALS\", \"a\"]"));
+          fatal_finding(place, "has three parts, as in [\"rack\", \"EQUALS\", \"a\"]"));
     }
     Json constraint = item;
     if (constraint[1] == "EQUALS") constraint[1] = "IS";
@@ -175,7 +173,7 @@ void read_surroundings(JobFields& in, const std::string& name, StageSpec& stage,
     marathon::read_downloads(as_app, "fetch", to);
     marathon::read_constraints(as_app, to);
   }
-  for (marathon::Finding& finding : found) {
+  for (Finding& finding : found) {
     constexpr std::string_view inner = "/container/docker/";
     if (finding.place.starts_with(inner)) {
       finding.place.replace(0, inner.size(), "/container/");

@@ -9,14 +9,13 @@
 #include <string_view>
 #include <vector>
 
-#include "adapters/marathon/object_reader.hpp"
+#include "adapters/json/object_reader.hpp"
 #include "api/model/job.hpp"
 #include "api/model/schedule.hpp"
 
 namespace cluster::chronos {
 
-using marathon::Findings;
-using marathon::Json;
+using namespace json;
 
 struct ConvertedJob {
   JobSpec job{};  // Has no id yet, and the name that Chronos knows.

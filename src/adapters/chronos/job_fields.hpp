@@ -1,15 +1,16 @@
 // Says what becomes of the fields of Chronos' jobs.
 #pragma once
 
-#include "adapters/marathon/field_reader.hpp"
+#include "adapters/json/field_reader.hpp"
 
 namespace cluster::chronos {
 
-using enum marathon::Support;
+using namespace json;
+using enum Support;
 
 inline constexpr std::string_view by_chronos = "Chronos writes it";
 
-inline constexpr marathon::FieldTable job_fields{
+inline constexpr FieldTable job_fields{
     "job",
     {{{converted,
        "name command arguments shell schedule scheduleTimeZone parents retries cpus mem disk "
@@ -24,16 +25,15 @@ inline constexpr marathon::FieldTable job_fields{
       {unsupported, "softError", "a run fails when its command does"},
       {unsupported, "executor", "runs have no executor", true},
       {unsupported, "executorFlags taskInfoData", "runs have no executor"}}}};
-inline constexpr marathon::FieldTable container_fields{
+inline constexpr FieldTable container_fields{
     "container of a job",
     {{{converted, "type image network networkName volumes parameters"},
       {without_effect, "forcePullImage", "agents look up each tag again"},
       {unsupported, "networkInfos", "write network and networkName", true},
       {unsupported, "portMappings", "a run serves no clients"}}}};
-inline constexpr marathon::FieldTable variable_fields{"environmentVariables",
-                                                      {{{converted, "name value"}}}};
+inline constexpr FieldTable variable_fields{"environmentVariables", {{{converted, "name value"}}}};
 
-inline constexpr const marathon::FieldTable* all_fields[] = {&job_fields, &container_fields,
-                                                             &variable_fields};
+inline constexpr const FieldTable* all_fields[] = {&job_fields, &container_fields,
+                                                   &variable_fields};
 
 }  // namespace cluster::chronos

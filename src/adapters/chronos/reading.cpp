@@ -1,7 +1,6 @@
 #include "adapters/chronos/reading.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "adapters/marathon/team_scope.hpp"
@@ -9,6 +8,7 @@
 #include "api/lists/text.hpp"
 #include "api/model/hidden_values.hpp"
 #include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/project_names.hpp"
 #include "master/controllers/schedules/changes.hpp"
 #include "master/state/access_objects.hpp"
@@ -48,8 +48,7 @@ const Json& usual_fields() {
 
 Json stored_definition(const ScheduleRecord& record) {
   const auto note = record.notes.find(job_note);
-  auto stored =
-      note == record.notes.end() ? Result<Json>(Json()) : marathon::parse_json(note->second);
+  auto stored = note == record.notes.end() ? Result<Json>(Json()) : parse_json(note->second);
   return stored && stored->is_object() ? *std::move(stored) : Json();
 }
 
@@ -146,9 +145,8 @@ void each_link(const std::vector<ListedJob>& jobs, auto use) {
 
 std::string job_of_schedule(const ScheduleRecord& record) {
   const Json definition = stored_definition(record);
-  const auto name = definition.is_object() ? definition.find("name") : definition.end();
-  const bool has_name = name != definition.end() && name->is_string();
-  return has_name ? name->get<std::string>() : std::string(unqualified_name(record.name));
+  const Json& name = field_in(definition, "name");
+  return name.is_string() ? name.get<std::string>() : std::string(unqualified_name(record.name));
 }
 
 std::vector<ListedJob> list_jobs(const operators::View& view, const registry::CallerRights& rights,
@@ -166,7 +164,7 @@ std::vector<ListedJob> list_jobs(const operators::View& view, const registry::Ca
     jobs.push_back(listed(*record));
     if (!rights.allows(Right::exec, registry::object_of(*record))) {
       Json& definition = jobs.back().definition;
-      const auto hidden = marathon::parse_json(json_without_values(marathon::printed(definition)));
+      const auto hidden = parse_json(json_without_values(printed(definition)));
       definition = hidden ? *hidden : Json::object();
     }
     if (const std::string its(project_of_name(record->name)); !is_own && !its.empty())
@@ -250,17 +248,16 @@ std::vector<ListedJob> search_jobs(std::vector<ListedJob> jobs,
     return found == parameters.end() ? std::string() : lower_case(found->second);
   };
   const auto number = [&](const char* name, std::size_t otherwise) {
-    const std::string text = wanted(name);
-    std::from_chars(text.data(), text.data() + text.size(), otherwise);
-    return otherwise;
+    const std::string given = wanted(name);
+    std::string_view text = given;
+    return take_number<std::size_t>(text).value_or(otherwise);
   };
   const std::string name = wanted("name");
   const std::string command = wanted("command");
   const std::string any = wanted("any");
   std::erase_if(jobs, [&](const ListedJob& job) {
-    const Json stored = job.definition.value("command", Json(""));
     const std::string its_name = lower_case(job.name);
-    const std::string its_command = lower_case(stored.is_string() ? stored.get<std::string>() : "");
+    const std::string its_command = lower_case(text_in(job.definition, "command"));
     const auto has = [](const std::string& text, const std::string& part) {
       return text.find(part) != text.npos;
     };

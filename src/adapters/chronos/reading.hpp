@@ -7,14 +7,14 @@
 #include <string>
 #include <vector>
 
-#include "adapters/marathon/object_reader.hpp"
+#include "adapters/json/object_reader.hpp"
 #include "api/model/schedule.hpp"
 #include "master/operator/queries/queries.hpp"
 #include "node/gateway/http.hpp"
 
 namespace cluster::chronos {
 
-using marathon::Json;
+using namespace json;
 
 // The note of a schedule (`ScheduleRecord::notes`) that has the job as its user defined it.
 inline constexpr const char* job_note = "chronos";

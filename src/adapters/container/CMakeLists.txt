@@ -1,1 +1,1 @@
-cluster_layer(container COLD LINK cluster_base)
+cluster_layer(container COLD LINK cluster_json)

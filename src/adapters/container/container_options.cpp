@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "adapters/container/option_parts.hpp"
-#include "adapters/container/option_syntax.hpp"
 #include "base/task/process_model.hpp"
 #include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::container {
 namespace {
@@ -104,7 +104,7 @@ void add_host_names(const ContainerOptions& options, TaskSettings& settings, Los
       continue;
     }
     std::string& addresses = network.hosts[entry.name];
-    if (std::ranges::count(split_at(addresses, ','), entry.address) == 0)
+    if (std::ranges::count(split<std::string>(addresses, ","), entry.address) == 0)
       addresses += (addresses.empty() ? "" : ",") + entry.address;
   }
 }

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "adapters/container/option_parts.hpp"
-#include "adapters/container/option_syntax.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::container {
@@ -27,7 +27,7 @@ VolumeMount tmpfs_mount(const Tmpfs& tmpfs, Losses& losses) {
   VolumeMount mount{.kind = VolumeKind::tmpfs, .target = without_last_slashes(tmpfs.target)};
   std::string user;
   std::string group;
-  for (const std::string& option : split_at(tmpfs.options, ',')) {
+  for (const std::string& option : split<std::string>(tmpfs.options, ",")) {
     const std::string name = option.substr(0, option.find('='));
     const std::string value = option.substr(std::min(name.size() + 1, option.size()));
     const bool is_mode =

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::container {
@@ -69,18 +70,6 @@ bool read_plain_parameter(const std::string& key, const std::string& value,
 
 }  // namespace
 
-std::vector<std::string> split_at(std::string_view text, char separator) {
-  std::vector<std::string> parts(1);
-  for (const char c : text) {
-    if (c == separator) {
-      parts.emplace_back();
-    } else {
-      parts.back() += c;
-    }
-  }
-  return parts;
-}
-
 Device parse_device(std::string_view text) {
   const auto [source, rest] = split_once(text, ":");
   if (!rest.starts_with('/')) return {.source = source, .permissions = rest};
@@ -95,7 +84,7 @@ HostEntry parse_host_entry(std::string_view text) {
 
 std::optional<Ulimit> parse_ulimit(std::string name, std::string_view text) {
   std::vector<double> values;
-  for (const std::string& part : split_at(text, ':')) {
+  for (const std::string& part : split<std::string>(text, ":")) {
     const auto number = parse_whole_number(part, 0, UINT64_MAX);
     if (!number && part != "-1") return std::nullopt;
     values.push_back(number ? static_cast<double>(*number) : -1);

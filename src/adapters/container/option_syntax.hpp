@@ -5,14 +5,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "adapters/container/container_options.hpp"
 
 namespace cluster::container {
-
-// Returns at least one part.
-std::vector<std::string> split_at(std::string_view text, char separator);
 
 // `apply_options` validates the results of these two.
 Device parse_device(std::string_view text);         // "SOURCE[:TARGET][:PERMISSIONS]"

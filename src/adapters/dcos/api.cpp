@@ -24,14 +24,14 @@ constexpr const char* login_path = "/acs/api/v1/auth/login";
 constexpr std::string_view hosts_path = "/mesos_dns/v1/hosts/";
 
 HttpResponse json_response(const Json& body, const char* type = "application/json") {
-  return {.content_type = type, .body = marathon::printed(body)};
+  return {.content_type = type, .body = printed(body)};
 }
 
 // The password is an access token, which also serves as the session's token.
 std::string login_token(const HttpRequest& request) {
   if (request.body.size() > gateway::strangers_body_max) return {};
-  const auto body = marathon::parse_json(request.body);
-  return body ? text_of(*body, body->contains("password") ? "password" : "token") : std::string();
+  const auto body = parse_json(request.body);
+  return body ? text_in(*body, body->contains("password") ? "password" : "token") : std::string();
 }
 
 Result<HttpResponse> metadata(const Scope& scope) {
@@ -49,10 +49,10 @@ Result<std::vector<std::string>> master_hosts(Exchange& exchange, const Scope& s
   const auto summary =
       ask_leader(exchange, {.method = "GET", .target = "/state-summary"}, scope.stop);
   if (!summary) return summary.error();
-  const auto state = marathon::parse_json(summary->body);
+  const auto state = parse_json(summary->body);
   const auto members = scope.client.master_api().members().get();
   if (!members) return members.error();
-  const std::string leader = state ? text_of(*state, "hostname") : std::string();
+  const std::string leader = state ? text_in(*state, "hostname") : std::string();
   std::vector<std::string> hosts;
   for (const auto& member : members->members) {
     const bool leads = member.id == members->leader;

@@ -137,7 +137,7 @@ const std::vector<Package>& built_in_packages() {
 
 Result<JobSpec> render_job(const Package& built_in, const Json& complete_options) {
   const Json& service = complete_options.at("service");
-  std::string name = text_of(service, "name");
+  std::string name = text_in(service, "name");
   if (name.starts_with('/')) name.erase(0, 1);
   if (!is_project_name(name))
     return Error{Errc::invalid_argument,
@@ -147,13 +147,13 @@ Result<JobSpec> render_job(const Package& built_in, const Json& complete_options
   file.parameters.erase("password");
   auto job = JobSpec::parse(renamed_job_file(built_in.app_template, built_in.name(), name), file);
   if (!job) return job;
-  job->project = text_of(service, "project");
+  job->project = text_in(service, "project");
   StageSpec& stage = job->stages.front();
   service.at("instances").get_to(stage.instances);
   for (const char* resource : {"cpus", "mem"})
     stage.resources.set(resource, Scalar::from_double(service.at(resource).get<double>()));
-  stage.settings.role = text_of(service, "role");
-  stage.settings.user = text_of(service, "user");
+  stage.settings.role = text_in(service, "role");
+  stage.settings.user = text_in(service, "user");
   stage.command.environment["DCOS_PACKAGE_NAME"] = built_in.name();
   stage.command.environment["DCOS_PACKAGE_VERSION"] = built_in.version();
   if (const auto valid = job->normalized(); !valid) return valid.error();

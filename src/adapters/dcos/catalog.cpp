@@ -1,12 +1,12 @@
 #include "adapters/dcos/catalog.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 #include <tuple>
 #include <utility>
 
 #include "adapters/dcos/built_in.hpp"
+#include "base/text/parse.hpp"
 #include "runtime/net/text_file.hpp"
 
 namespace cluster::dcos {
@@ -26,7 +26,7 @@ Result<std::string> read_package_file(const std::string& path) {
 Result<Json> read_package_json(const std::string& path) {
   const auto text = read_package_file(path);
   if (!text) return text.error();
-  auto json = marathon::parse_json(text->empty() ? "{}" : *text);
+  auto json = parse_json(text->empty() ? "{}" : *text);
   if (json && json->is_object()) return json;
   return Error{Errc::invalid_argument,
                path + ": " + (json ? "it must be a JSON object" : json.error().context)};
@@ -44,9 +44,8 @@ Result<Package> read_definition(const fs::path& file) {
   if (package.name().empty() || package.version().empty())
     return Error{Errc::invalid_argument, file.string() + " needs the strings name and version"};
   const std::string folder = file.parent_path().filename();
-  std::uint32_t release = 0;
-  std::from_chars(folder.data(), folder.data() + folder.size(), release);
-  package.definition["releaseVersion"] = release;
+  std::string_view digits = folder;
+  package.definition["releaseVersion"] = take_number<std::uint32_t>(digits).value_or(0);
   return package;
 }
 

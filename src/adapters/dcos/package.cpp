@@ -14,7 +14,7 @@ constexpr std::size_t render_steps_max = 100'000;
 
 Json defaults_in(const Json& schema) {
   if (schema.contains("default")) return schema["default"];
-  const Json& properties = member_of(schema, "properties");
+  const Json& properties = field_in(schema, "properties");
   if (!properties.is_object()) return nullptr;
   Json all = Json::object();
   for (const auto& [name, property] : properties.items()) {
@@ -32,16 +32,15 @@ bool has_type(const Json& value, const Json& type) {
 }
 
 std::string problem_of_value(const Json& schema, const Json& value) {
-  using marathon::printed;
-  if (const Json& type = member_of(schema, "type"); !has_type(value, type))
+  if (const Json& type = field_in(schema, "type"); !has_type(value, type))
     return "must have the type " + printed(type);
-  const Json& choices = member_of(schema, "enum");
+  const Json& choices = field_in(schema, "enum");
   if (choices.is_array() && std::count(choices.begin(), choices.end(), value) == 0)
     return "must be one of " + printed(choices);
   if (!value.is_number()) return {};
-  if (const Json& least = member_of(schema, "minimum"); least.is_number() && value < least)
+  if (const Json& least = field_in(schema, "minimum"); least.is_number() && value < least)
     return "must be at least " + printed(least);
-  if (const Json& most = member_of(schema, "maximum"); most.is_number() && most < value)
+  if (const Json& most = field_in(schema, "maximum"); most.is_number() && most < value)
     return "must be at most " + printed(most);
   return {};
 }
@@ -51,14 +50,14 @@ std::string problem_of_option(const Json& schema, const Json& value, const std::
   if (const std::string problem = problem_of_value(schema, value); !problem.empty())
     return place + ' ' + problem;
   if (!value.is_structured()) return {};
-  for (const Json& name : member_of(schema, "required")) {
+  for (const Json& name : field_in(schema, "required")) {
     if (value.is_object() && name.is_string() && !value.contains(name.get<std::string>()))
       return place + '.' + name.get<std::string>() + " is required";
   }
   for (const auto& [name, item] : value.items()) {
-    const Json& inner = value.is_array() ? member_of(schema, "items")
-                                         : member_of(member_of(schema, "properties"), name);
-    if (inner.is_null() && value.is_object() && member_of(schema, "additionalProperties") == false)
+    const Json& inner = value.is_array() ? field_in(schema, "items")
+                                         : field_in(field_in(schema, "properties"), name);
+    if (inner.is_null() && value.is_object() && field_in(schema, "additionalProperties") == false)
       return place + '.' + name + " is unknown";
     if (std::string problem = problem_of_option(inner, item, place + '.' + name); !problem.empty())
       return problem;
@@ -116,7 +115,7 @@ class JsonRenderer {
       const Json* value = *section;
       for (std::size_t at = 0; at <= name.size();) {
         const std::size_t dot = std::min(name.find('.', at), name.size());
-        value = &member_of(*value, name.substr(at, dot - at));
+        value = &field_in(*value, name.substr(at, dot - at));
         at = dot + 1;
       }
       if (!value->is_null() || section + 1 == sections_.rend()) return *value;
@@ -125,7 +124,7 @@ class JsonRenderer {
 
   void append(const Json& value) {
     if (value.is_null()) return;
-    const std::string text = marathon::printed(value);
+    const std::string text = printed(value);
     out_ += value.is_string() ? text.substr(1, text.size() - 2) : text;
   }
 
@@ -137,19 +136,8 @@ class JsonRenderer {
 
 }  // namespace
 
-std::string Package::name() const { return text_of(definition, "name"); }
-std::string Package::version() const { return text_of(definition, "version"); }
-
-const Json& member_of(const Json& object, std::string_view name) {
-  static const Json none;
-  const auto found = object.find(name);
-  return found == object.end() ? none : *found;
-}
-
-std::string text_of(const Json& object, const std::string& name) {
-  const Json& value = member_of(object, name);
-  return value.is_string() ? value.get<std::string>() : std::string();
-}
+std::string Package::name() const { return text_in(definition, "name"); }
+std::string Package::version() const { return text_in(definition, "version"); }
 
 Result<Json> complete_options(const Json& schema, const Json& options) {
   if (!options.is_null() && !options.is_object())
@@ -182,10 +170,10 @@ Result<Json> render_app(const Package& package, const Json& complete_options) {
   };
   if (package.app_template.empty()) return invalid("the package has no such file");
   Json values = complete_options;
-  values["resource"] = member_of(package.definition, "resource");
+  values["resource"] = field_in(package.definition, "resource");
   const auto text = render_template(package.app_template, values);
   if (!text) return invalid(text.error().context);
-  auto app = marathon::parse_json(*text);
+  auto app = parse_json(*text);
   if (!app) return invalid(app.error().context);
   if (!app->is_object()) return invalid("the result must be a JSON object");
   Json& labels = (*app)["labels"];

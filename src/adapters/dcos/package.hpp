@@ -4,12 +4,12 @@
 #include <string>
 #include <string_view>
 
-#include "adapters/marathon/object_reader.hpp"
+#include "adapters/json/values.hpp"
 #include "cluster/result.hpp"
 
 namespace cluster::dcos {
 
-using marathon::Json;
+using namespace json;
 
 struct Package {
   // The fields of package.json, and `releaseVersion`, `config` and `resource`.
@@ -20,10 +20,6 @@ struct Package {
   std::string name() const;
   std::string version() const;
 };
-
-// These return null or "" if the member is missing, or if `object` is none.
-const Json& member_of(const Json& object, std::string_view name);
-std::string text_of(const Json& object, const std::string& name);
 
 // Adds the defaults of the JSON schema to the options, and validates the result.
 Result<Json> complete_options(const Json& schema, const Json& options);

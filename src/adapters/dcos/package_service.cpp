@@ -15,6 +15,7 @@
 #include "adapters/marathon/team_scope.hpp"
 #include "base/text/base64.hpp"
 #include "base/text/hex.hpp"
+#include "base/text/parse.hpp"
 #include "client/start.hpp"
 
 namespace cluster::dcos {
@@ -39,17 +40,16 @@ std::string package_label(const JobSpec& job, const std::string& label) {
 
 // The comparison ignores case, and '*' in the query stands for any text.
 bool matches_query(const Package& package, std::string query) {
-  std::string text = package.name() + '\n' + text_of(package.definition, "description") + '\n' +
-                     marathon::printed(member_of(package.definition, "tags"));
+  std::string text = package.name() + '\n' + text_in(package.definition, "description") + '\n' +
+                     printed(field_in(package.definition, "tags"));
   for (std::string* one : {&text, &query}) {
     for (char& c : *one) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   }
-  for (std::size_t begin = 0, at = 0; begin < query.size();) {
-    const std::size_t end = std::min(query.find('*', begin), query.size());
-    at = text.find(query.substr(begin, end - begin), at);
+  std::size_t at = 0;
+  for (const std::string_view part : split(query, "*")) {
+    at = text.find(part, at);
     if (at == std::string::npos) return false;
-    at += end - begin;
-    begin = end + 1;
+    at += part.size();
   }
   return true;
 }
@@ -66,7 +66,7 @@ class PackageRequest {
       return http::HttpResponse{
           status,
           "application/vnd.dcos.package." + type + "+json;charset=utf-8;version=v" + version,
-          marathon::printed(body)};
+          printed(body)};
     };
     version_ = action == "describe" ? '3' : action == "install" ? '2' : '1';
     if (version_ > '1' && exchange_.request().header("accept").ends_with(
@@ -121,15 +121,15 @@ class PackageRequest {
   Result<void> read_team() {
     const auto response = ask_marathon({.method = "GET", .target = "/v2/info"});
     if (!response) return response.error();
-    const auto page = marathon::parse_json(response->body);
+    const auto page = parse_json(response->body);
     const Json info = page ? *page : Json();
     if (response->status == 401 || response->status == 403)
-      return Error{Errc::permission, text_of(info, "message")};
-    if (response->status != 200) return refuse("MarathonBadResponse", text_of(info, "message"));
+      return Error{Errc::permission, text_in(info, "message")};
+    if (response->status != 200) return refuse("MarathonBadResponse", text_in(info, "message"));
     for (const auto& [name, value] : response->headers) {
       if (name == "marathon-project") project_ = value;
     }
-    role_ = text_of(member_of(info, "marathon_config"), "mesos_role");
+    role_ = text_in(field_in(info, "marathon_config"), "mesos_role");
     return {};
   }
 
@@ -139,19 +139,19 @@ class PackageRequest {
 
   Result<void> read_body() {
     const http::HttpRequest& request = exchange_.request();
-    auto body = marathon::parse_json(request.body.empty() ? "{}" : request.body);
+    auto body = parse_json(request.body.empty() ? "{}" : request.body);
     if (request.method != "POST" || !body || !body->is_object())
       return refuse("JsonParsingError", "send a JSON object with POST");
     body_ = *std::move(body);
     for (const std::string field :
          {"packageName", "packageVersion", "appId", "query", "managerId"}) {
-      if (const Json& value = member_of(body_, field); !value.is_null() && !value.is_string())
+      if (const Json& value = field_in(body_, field); !value.is_null() && !value.is_string())
         return refuse("JsonDecodingError", field + " must be a string");
     }
-    if (!text_of(body_, "managerId").empty())
+    if (!text_in(body_, "managerId").empty())
       return refuse("UnsupportedOperation", "managerId is not supported");
-    name_ = text_of(body_, "packageName");
-    app_id_ = text_of(body_, "appId");
+    name_ = text_in(body_, "packageName");
+    app_id_ = text_in(body_, "appId");
     if (!app_id_.empty()) app_id_ = marathon::absolute_id(app_id_);
     return {};
   }
@@ -170,7 +170,7 @@ class PackageRequest {
     std::string previous;
     for (const Package& package : catalog_) {
       if (std::exchange(previous, package.name()) == package.name() ||
-          !matches_query(package, text_of(body_, "query")))
+          !matches_query(package, text_in(body_, "query")))
         continue;
       Json row{{"currentVersion", package.version()}, {"versions", versions_of(package.name())}};
       for (const char* field : {"name", "description", "framework", "tags", "selected"})
@@ -198,7 +198,7 @@ class PackageRequest {
     if (!package) return package.error();
     package_ = *std::move(package);
     auto options =
-        complete_options(member_of(package_.definition, "config"), member_of(body_, "options"));
+        complete_options(field_in(package_.definition, "config"), field_in(body_, "options"));
     if (!options) return refuse("JsonSchemaMismatch", options.error().context);
     if (!package_.directory.empty()) {
       auto app = render_app(package_, *options);
@@ -208,10 +208,10 @@ class PackageRequest {
     }
     Json& service = (*options)["service"];
     if (!app_id_.empty()) service["name"] = app_id_;
-    if (text_of(service, "project").empty()) {
+    if (text_in(service, "project").empty()) {
       if (project_ == marathon::every_project) return marathon::project_needed();
       service["project"] = project_;
-      if (text_of(service, "role").empty() && role_ != "*") service["role"] = role_;
+      if (text_in(service, "role").empty() && role_ != "*") service["role"] = role_;
     }
     auto job = render_job(package_, *options);
     if (!job) return refuse("JsonSchemaMismatch", job.error().context);
@@ -228,7 +228,7 @@ class PackageRequest {
     auto rendered = render();
     if (!rendered) return rendered;
     const Json& app = (*rendered)["marathonJson"];
-    const std::string id = marathon::absolute_id(text_of(app, "id"));
+    const std::string id = marathon::absolute_id(text_in(app, "id"));
     const auto done = package_.directory.empty() ? deploy_job() : create_app(app);
     if (!done && done.error().code == Errc::conflict) {
       error_type_ = "PackageAlreadyInstalled";
@@ -256,7 +256,7 @@ class PackageRequest {
   }
 
   Result<void> store_password(const std::string& secret) {
-    std::string password = text_of(member_of(member_of(body_, "options"), name_), "password");
+    std::string password = text_in(field_in(field_in(body_, "options"), name_), "password");
     ChangeOptions change;
     if (password.empty()) {
       if (scope_.client.secret_api().get(secret).get()) return {};
@@ -273,7 +273,7 @@ class PackageRequest {
     const auto response = ask_marathon({.method = "POST",
                                         .target = "/v2/apps",
                                         .headers = {{"content-type", "application/json"}},
-                                        .body = marathon::printed(app)});
+                                        .body = printed(app)});
     if (!response) return response.error();
     if (response->status < 300) return {};
     if (response->status == 409) return Error{Errc::conflict, response->body};
@@ -298,7 +298,7 @@ class PackageRequest {
     if (!installed) return installed.error();
     if (name_.empty() || installed->empty())
       return refuse("PackageNotInstalled", "Package [" + name_ + "] is not installed");
-    if (installed->size() > 1 && member_of(body_, "all") != true)
+    if (installed->size() > 1 && field_in(body_, "all") != true)
       return refuse("AmbiguousAppId", "Multiple apps named [" + name_ + "] are installed");
     Json results = Json::array();
     std::vector<Op<DeploymentProgress>> removals;
@@ -353,7 +353,7 @@ class PackageRequest {
   }
 
   Result<Package> requested_package() {
-    const std::string version = text_of(body_, "packageVersion");
+    const std::string version = text_in(body_, "packageVersion");
     if (const Package* package = find(name_, version)) return load_package(*package);
     if (find(name_, "") == nullptr)
       return refuse("PackageNotFound", "Package [" + name_ + "] not found");
@@ -370,7 +370,7 @@ class PackageRequest {
     Json versions = Json::object();
     for (const Package& one : catalog_) {
       if (one.name() == name)
-        versions.emplace(one.version(), one.definition["releaseVersion"].dump());
+        versions.emplace(one.version(), printed(one.definition["releaseVersion"]));
     }
     return versions;
   }

@@ -80,7 +80,7 @@ class DockerApi final : public hosting::OptionalApi {
       auto name = route.method == head.method ? match_path(route.path, path) : std::nullopt;
       if (!name) continue;
       const std::string_view text = without_spaces(head.body);
-      auto body = marathon::parse_json(text.empty() || text == "null" ? "{}" : text);
+      auto body = parse_json(text.empty() || text == "null" ? "{}" : text);
       if (!body) return Error{Errc::invalid_argument, "invalid JSON: " + body.error().context};
       if (!body->is_object())
         return Error{Errc::invalid_argument, "the body must be a JSON object"};

@@ -78,7 +78,7 @@ Result<Json> serve(hosting::Exchange& exchange, const Client& client,
                  "this port serves only ECS: POST / with X-Amz-Target");
   if (operation == nullptr) return fault("UnknownOperationException", target + " is not supported");
   if (request.body.size() > request_size_max) return invalid("the request exceeds 128 KiB");
-  const auto body = marathon::parse_json(request.body);
+  const auto body = parse_json(request.body);
   if (!body || !body->is_object())
     return fault("SerializationException",
                  body ? "the body is a JSON object" : body.error().context);
@@ -124,9 +124,9 @@ class EcsApi final : public hosting::OptionalApi {
   void handle(hosting::Exchange& exchange, const hosting::Scope& scope) override {
     const std::string id = hex_of(system_random()) + hex_of(system_random());
     const auto body = serve(exchange, scope.client, id);
-    http::HttpResponse response = body ? http::HttpResponse{.content_type = ecs_content_type,
-                                                            .body = marathon::printed(*body)}
-                                       : error_response(0, body.error());
+    http::HttpResponse response =
+        body ? http::HttpResponse{.content_type = ecs_content_type, .body = printed(*body)}
+             : error_response(0, body.error());
     if (body && !exchange.has_right(Right::exec))
       response.body = json_without_values(response.body);
     response.headers.emplace_back("x-amzn-RequestId", id);
@@ -137,7 +137,7 @@ class EcsApi final : public hosting::OptionalApi {
     const ErrorResponse response = response_of(error);
     return {.status = response.status,
             .content_type = ecs_content_type,
-            .body = marathon::printed({{"__type", response.type}, {"message", response.message}})};
+            .body = printed(Json{{"__type", response.type}, {"message", response.message}})};
   }
 
   void clean_up(const hosting::Scope& scope) override {

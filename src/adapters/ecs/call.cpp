@@ -56,7 +56,7 @@ Result<Stored> load(hosting::Records& records, const std::string& key) {
 
 Result<void> save(hosting::Records& records, Stored& record, WallTime now) {
   record.value["at"] = seconds_of(now);
-  const auto revision = records.put(record.key, marathon::printed(record.value), record.revision);
+  const auto revision = records.put(record.key, printed(record.value), record.revision);
   if (!revision) return revision.error();
   record.revision = *revision;
   return {};

@@ -57,7 +57,7 @@ Result<void> save(hosting::Records&, Stored&, WallTime now);
 struct StoredDefinition {
   std::shared_ptr<hosting::Records> records;
   Stored record;  // It has the fields "taskDefinition" and "tags".
-  const Json& definition() const { return field(record.value, "taskDefinition"); }
+  const Json& definition() const { return field_in(record.value, "taskDefinition"); }
 };
 // Takes an ARN, "FAMILY:REVISION", or a family for its latest active revision.
 Result<StoredDefinition> find_definition(const Call&, const std::string& name);

@@ -20,14 +20,14 @@ std::string last_status(const TaskInfo& task) {
   return task.state == TaskState::running ? "RUNNING" : "PENDING";
 }
 
-bool is_checked(const Json& container) { return field(container, "checked") == true; }
+bool is_checked(const Json& container) { return field_in(container, "checked") == true; }
 
 // The command of a service has a liveness check. All other checks make up the task's readiness.
 std::string container_health(const Json& container, const TaskInfo& task, const Json& fixed) {
   if (!is_checked(container)) return "UNKNOWN";
   const std::string name = text_in(container, "native");
   if (task.detail.values.contains("check") &&
-      (task.detail.value("container") == name || field(container, "reportsAllChecks") == true))
+      (task.detail.value("container") == name || field_in(container, "reportsAllChecks") == true))
     return "UNHEALTHY";
   const bool has_liveness = name.empty() && text_in(fixed, "group").starts_with("service:");
   if (has_liveness && task.healthy == false) return "UNHEALTHY";
@@ -130,7 +130,7 @@ Json deployment_json(const ServiceInfo& service, const ServiceVersion& version,
                      const VersionCount& count) {
   const bool is_primary = &version == primary_version(service);
   const DeploymentState state = state_of(service, version);
-  Json json = pick(field(note_in(version.settings.notes), "service"),
+  Json json = pick(field_in(note_in(version.settings.notes), "service"),
                    "taskDefinition launchType networkConfiguration platformVersion");
   json.update({{"id", deployment_id(version)},
                {"status", is_primary ? "PRIMARY" : "ACTIVE"},
@@ -223,7 +223,7 @@ Json task_json(const ClusterName& cluster, const std::string& id,
     for (const Json& port : is_bound ? list_in(one, "ports") : Json::array()) {
       Json binding = pick(port, "containerPort hostPort protocol");
       const auto ports = first_ports(task.resources, ++mapped);
-      if (field(binding, "hostPort") == 0 && ports.size() == mapped)
+      if (field_in(binding, "hostPort") == 0 && ports.size() == mapped)
         binding["hostPort"] = ports.back();
       binding["bindIP"] = "0.0.0.0";
       container["networkBindings"].push_back(std::move(binding));

@@ -25,10 +25,10 @@ void expire_records(hosting::Records& records, WallTime now,
     if (!found) return;
     for (const hosting::Record& record : found->records) {
       const Json value = parse_object(record.value);
-      if (field(value, "at") > seconds_of(now - std::chrono::hours(24))) continue;
+      if (field_in(value, "at") > seconds_of(now - std::chrono::hours(24))) continue;
       std::vector<std::string> objects;
       if (!record.key.starts_with("run/")) objects.push_back(record.key);
-      for (const auto& task : field(value, "tasks").items())
+      for (const auto& task : field_in(value, "tasks").items())
         objects.push_back("task/" + task.key());
       if (std::ranges::none_of(objects, exists) && !records.remove(record.key, record.revision))
         return;

@@ -7,6 +7,7 @@
 #include "adapters/ecs/definition/placement.hpp"
 #include "api/model/colocation.hpp"
 #include "base/task/task_ports.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/rules.hpp"
 #include "formats/ecs_records/ecs_records.hpp"
@@ -22,9 +23,9 @@ void add_container_defaults(Json& container, bool is_bridge) {
     container[list] = list_in(container, list);
   for (Json& port : container["portMappings"]) {
     port.emplace("protocol", "tcp");
-    port.emplace("hostPort", is_bridge ? Json(0) : field(port, "containerPort"));
+    port.emplace("hostPort", is_bridge ? Json(0) : field_in(port, "containerPort"));
   }
-  if (!field(container, "healthCheck").is_object()) return;
+  if (!field_in(container, "healthCheck").is_object()) return;
   container["healthCheck"].emplace("interval", 30);
   container["healthCheck"].emplace("timeout", 5);
   container["healthCheck"].emplace("retries", 3);
@@ -38,7 +39,7 @@ bool uses_bridge(const Json& definition) {
 // The conversion validates the result.
 Json with_overrides(Json definition, ObjectReader& parameters) {
   const auto replace = [](ObjectReader& in, Json& target, std::string_view names) {
-    for (const std::string& name : split(names, " ")) {
+    for (const std::string& name : split<std::string>(names, " ", EmptyFields::drop)) {
       if (const Json* value = in.take(name)) target[name] = *value;
     }
     in.finish();
@@ -103,7 +104,7 @@ Json read_common(const Json& definition, ObjectReader& in, ConvertedDefinition& 
     vpc.refuse("assignPublicIp", "is not supported: use the networkMode bridge with a hostPort");
   Json task = pick(definition, "taskDefinitionArn networkMode");
   const std::string type = in.text("launchType", "EC2");
-  if (!marathon::has_word("EC2 FARGATE EXTERNAL", type))
+  if (!has_word("EC2 FARGATE EXTERNAL", type))
     in.fatal("launchType", "is EC2, FARGATE or EXTERNAL");
   task["launchType"] = type;
   task["cpu"] = std::to_string(cpu_units(stage.resources));
@@ -112,7 +113,7 @@ Json read_common(const Json& definition, ObjectReader& in, ConvertedDefinition& 
     Json container = pick(defined, "name image");
     container["native"] = converted.containers[text_in(defined, "name")];
     container["checked"] =
-        field(defined, "healthCheck").is_object() && field(defined, "essential") != false;
+        field_in(defined, "healthCheck").is_object() && field_in(defined, "essential") != false;
     container["ports"] = Json::array();
     for (const Json& port : list_in(defined, "portMappings"))
       container["ports"].push_back(pick(port, "containerPort hostPort protocol"));
@@ -159,10 +160,8 @@ void read_deployment(ObjectReader& parameters, DeploymentSettings& deployment,
   } else if (strategy != "ROLLING") {
     in.refuse("strategy", "is not supported: use ROLLING or BLUE_GREEN");
   }
-  if (in.number("bakeTimeInMinutes", 0) != 0)
-    in.refuse("bakeTimeInMinutes", marathon::unsupported_field);
-  if (ObjectReader(in, "alarms").truth("enable", false))
-    in.refuse("alarms", marathon::unsupported_field);
+  if (in.number("bakeTimeInMinutes", 0) != 0) in.refuse("bakeTimeInMinutes", not_supported);
+  if (ObjectReader(in, "alarms").truth("enable", false)) in.refuse("alarms", not_supported);
   in.finish();
 }
 
@@ -180,14 +179,14 @@ Result<Json> registered_definition(const Json& request) {
   definition["family"] = converted.job.name;
   for (const char* list : {"volumes", "placementConstraints", "requiresAttributes"})
     definition[list] = list_in(definition, list);
-  if (!text_in(field(request, "runtimePlatform"), "cpuArchitecture").empty())
+  if (!text_in(field_in(request, "runtimePlatform"), "cpuArchitecture").empty())
     definition["requiresAttributes"].push_back({{"name", "ecs.cpu-architecture"}});
   definition["compatibilities"] =
       Json::array({"EC2", text_in(request, "networkMode") == "awsvpc" ? "FARGATE" : "EXTERNAL"});
   const Resources& size = converted.job.stages.front().resources;
   for (const auto& [name, amount] :
        {std::pair("cpu", cpu_units(size)), std::pair("memory", mebibytes(size))}) {
-    if (field(request, name).is_number() ||
+    if (field_in(request, name).is_number() ||
         text_in(request, name).find_first_not_of("0123456789") != std::string::npos)
       definition[name] = std::to_string(amount);
   }

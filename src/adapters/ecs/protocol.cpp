@@ -7,6 +7,7 @@
 #include "adapters/ecs/definition/shared_settings.hpp"
 #include "base/reasons/sentences.hpp"
 #include "base/text/hex.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::ecs {
 
@@ -15,14 +16,8 @@ Error fault(std::string_view type, const std::string& message) {
 }
 
 Result<void> check_findings(const Findings& findings) {
-  constexpr std::size_t message_size_max = 2000;
-  std::string message;
-  for (const marathon::Finding& finding : findings) {
-    if (!finding.is_refusal || message.size() > message_size_max) continue;
-    std::string place = finding.place.empty() ? "the request" : finding.place.substr(1);
-    std::ranges::replace(place, '/', '.');
-    message += (message.empty() ? "" : ". ") + place + " " + finding.what;
-  }
+  const std::string message =
+      refusals_text(findings, {.root = "the request", .separator = ". ", .size_max = 2000});
   return message.empty() ? Result<void>() : invalid(message);
 }
 
@@ -46,41 +41,12 @@ ErrorResponse response_of(const Error& error) {
   return {.status = 500, .type = "ServerException", .message = text};
 }
 
-const Json& field(const Json& object, std::string_view name) {
-  static const Json null;
-  const auto found = object.find(name);
-  return found == object.end() ? null : *found;
-}
-
-Json list_in(const Json& object, std::string_view name) {
-  return field(object, name).is_array() ? field(object, name) : Json::array();
-}
-
-Json object_in(const Json& object, std::string_view name) {
-  return field(object, name).is_object() ? field(object, name) : Json::object();
-}
-
-Json parse_object(std::string_view text) {
-  auto json = marathon::parse_json(text);
-  return json && json->is_object() ? *std::move(json) : Json::object();
-}
-
 Json pick(const Json& object, std::string_view names) {
   Json picked = Json::object();
-  for (const std::string& name : split(names, " ")) {
-    if (!field(object, name).is_null()) picked[name] = field(object, name);
+  for (const std::string& name : split<std::string>(names, " ", EmptyFields::drop)) {
+    if (!field_in(object, name).is_null()) picked[name] = field_in(object, name);
   }
   return picked;
-}
-
-std::vector<std::string> split(std::string_view text, std::string_view separators) {
-  std::vector<std::string> parts;
-  for (std::size_t at = text.find_first_not_of(separators); at != text.npos;) {
-    const std::size_t end = text.find_first_of(separators, at);
-    parts.emplace_back(text.substr(at, end - at));
-    at = text.find_first_not_of(separators, end);
-  }
-  return parts;
 }
 
 std::string last_part(const std::string& name_or_arn) {
@@ -133,7 +99,7 @@ std::string read_choice(ObjectReader& in, std::string_view name, std::string_vie
                         const std::string& otherwise) {
   std::string word = in.text(name);
   if (word.empty()) return otherwise;
-  if (!marathon::has_word(words, word)) in.fatal(name, "is one of " + std::string(words));
+  if (!has_word(words, word)) in.fatal(name, "is one of " + std::string(words));
   return word;
 }
 

@@ -30,16 +30,9 @@ struct ErrorResponse {
 // Errors that may pass get a status with which SDKs retry.
 ErrorResponse response_of(const Error&);
 
-// These accept any JSON, and return an empty value for a field that is missing or of another type.
-const Json& field(const Json&, std::string_view name);
-Json list_in(const Json&, std::string_view name);
-Json object_in(const Json&, std::string_view name);
-Json parse_object(std::string_view text);
 // Returns an object with these fields, whose names are separated by spaces, as far as they are set.
 Json pick(const Json&, std::string_view names);
 
-std::vector<std::string> split(std::string_view text,
-                               std::string_view separators);  // Omits empty parts.
 std::string last_part(const std::string& name_or_arn);
 double seconds_of(WallTime);
 std::int64_t cpu_units(const Resources&);

@@ -9,6 +9,7 @@
 #include "base/bytes/sha256.hpp"
 #include "base/text/hex.hpp"
 #include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
 #include "runtime/net/tls/hmac.hpp"
@@ -24,7 +25,8 @@ std::string canonical_value(const SignedRequest& request, const std::string& nam
   std::vector<std::string> values;
   for (const auto& [key, value] : request.headers) {
     if (lower_case(key) == name)
-      values.push_back(fmt::to_string(fmt::join(split(value, " \t"), " ")));
+      values.push_back(
+          fmt::to_string(fmt::join(split<std::string>(value, " \t", EmptyFields::drop), " ")));
   }
   return fmt::to_string(fmt::join(values, ","));
 }
@@ -37,13 +39,14 @@ Result<Authorization> parse_authorization(std::string_view header) {
             "write Authorization as AWS4-HMAC-SHA256 Credential=KEY/DAY/REGION/ecs/aws4_request, "
             "SignedHeaders=NAMES, Signature=HEX");
   if (header.size() > authorization_size_max) return incomplete;
-  const std::vector<std::string> words = split(header, " ,");
+  const std::vector<std::string> words = split<std::string>(header, " ,", EmptyFields::drop);
   const auto value = [&](std::string_view name) {
     const auto found = std::ranges::find_if(
         words, [&](const std::string& word) { return word.starts_with(name); });
     return found == words.end() ? std::string() : found->substr(name.size());
   };
-  const std::vector<std::string> scope = split(value("Credential="), "/");
+  const std::vector<std::string> scope =
+      split<std::string>(value("Credential="), "/", EmptyFields::drop);
   if (scope.size() != 5 || words.front() != signature_algorithm || !is_project_name(scope[2]) ||
       scope[4] != "aws4_request" || value("Signature=").empty())
     return incomplete;
@@ -58,7 +61,8 @@ Result<Authorization> parse_authorization(std::string_view header) {
 Result<void> verify_signature(const SignedRequest& request, const Authorization& given,
                               std::string_view secret, WallTime now) {
   const auto wrong = [](const std::string& why) { return fault("InvalidSignatureException", why); };
-  const std::vector<std::string> names = split(given.signed_headers, ";");
+  const std::vector<std::string> names =
+      split<std::string>(given.signed_headers, ";", EmptyFields::drop);
   for (const std::string needed : {"host", "x-amz-target"}) {
     if (std::ranges::count(names, needed) == 0)
       return wrong("SignedHeaders must include " + needed);

@@ -39,8 +39,7 @@ class ChronosImport {
   }
 
   void reject(const Node& node, const char* field, std::string what) {
-    source_.findings.push_back(
-        marathon::fatal_finding(pointer(node.place, field), std::move(what)));
+    source_.findings.push_back(fatal_finding(pointer(node.place, field), std::move(what)));
   }
 
   void add(const Json& definition, const std::string& place) {
@@ -55,7 +54,7 @@ class ChronosImport {
       node.name = job_name(name) + "-" + std::to_string(number);
     }
     // Few programs read what Chronos tells each run.
-    const std::string text = marathon::printed(definition);
+    const std::string text = printed(definition);
     std::erase_if(node.converted.job.stages.front().command.environment, [&](const auto& variable) {
       const bool is_usual =
           variable.first.starts_with("CHRONOS_") || variable.first == "mesos_task_id";

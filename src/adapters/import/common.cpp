@@ -2,13 +2,13 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <charconv>
 #include <utility>
 
 #include "adapters/import/formats.hpp"
 #include "api/images/image_name.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::importing {
 
@@ -49,7 +49,7 @@ std::string parameters_toml(const ImportedJob& job) {
   std::string toml;
   for (const auto& [name, value] : job.parameters) {
     // Texts of JSON are texts of TOML, too.
-    toml += name + " = " + (value ? marathon::printed(Json(*value)) : "{}") + "\n";
+    toml += name + " = " + (value ? printed(Json(*value)) : "{}") + "\n";
   }
   return toml.empty() ? "" : "\n[parameters]\n" + toml;
 }
@@ -158,10 +158,8 @@ Result<Duration> go_duration(const Json& value) {
   if (text.empty()) return wrong;
   double sum = 0;
   while (!text.empty()) {
-    double number = 0;
-    const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (failure != std::errc{} || !(number >= 0 && number < 1e9)) return wrong;
-    text.remove_prefix(static_cast<std::size_t>(end - text.data()));
+    const double number = take_number<double>(text).value_or(-1);
+    if (!(number >= 0 && number < 1e9)) return wrong;
     const auto unit = std::ranges::find_if(units, [&](const auto& one) {
       return text.starts_with(one.first) && !(one.first == "m" && text.starts_with("ms"));
     });

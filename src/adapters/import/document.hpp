@@ -9,20 +9,13 @@
 #include <string_view>
 #include <vector>
 
-#include "adapters/marathon/field_reader.hpp"
+#include "adapters/json/field_reader.hpp"
 #include "cluster/result.hpp"
 
 namespace cluster::importing {
 
-using marathon::fatal_finding;
-using marathon::FieldReader;
-using marathon::FieldTable;
-using marathon::Finding;
-using marathon::Findings;
-using marathon::Json;
-using marathon::ObjectReader;
-using marathon::pointer;
-using marathon::Support;
+using namespace json;
+using json::Finding;  // Not `cluster::Finding`.
 
 class Document {
  public:

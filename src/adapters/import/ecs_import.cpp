@@ -13,12 +13,12 @@ namespace {
 
 // Terraform accepts the names of fields in any case, so "mountpoints" is meant to have an effect.
 bool is_misspelled_field(const Finding& finding) {
-  if (finding.what != marathon::unknown_field) return false;
+  if (finding.kind != FindingKind::unknown_field) return false;
   const std::string name = lower_case(finding.place.substr(finding.place.rfind('/') + 1));
-  for (const marathon::FieldTable* table : ecs::all_fields) {
-    for (const marathon::FieldGroup& group : table->groups) {
-      const bool is_needed = group.support == marathon::Support::converted || group.is_fatal;
-      if (is_needed && marathon::has_word(lower_case(group.names), name)) return true;
+  for (const FieldTable* table : ecs::all_fields) {
+    for (const FieldGroup& group : table->groups) {
+      const bool is_needed = group.support == Support::converted || group.is_fatal;
+      if (is_needed && has_word(lower_case(group.names), name)) return true;
     }
   }
   return false;

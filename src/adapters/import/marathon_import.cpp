@@ -69,7 +69,7 @@ class MarathonImport {
     }
     for (const char* field : {"env", "environment"}) {
       if (!definition.contains(field)) continue;
-      if (marathon::printed(definition[field]).find(hosts_of_dcos) == std::string::npos) continue;
+      if (printed(definition[field]).find(hosts_of_dcos) == std::string::npos) continue;
       findings_.push_back({pointer(place, field),
                            "names virtual addresses of DC/OS; write the names of services, as in "
                            "db:5432 (docs/applications/discovery.md)"});

@@ -1,36 +1,36 @@
 #include "adapters/import/valid_job.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 
+#include "adapters/json/values.hpp"
 #include "api/calendar/times.hpp"
 #include "api/model/service_volumes.hpp"
 #include "base/task/container_selection.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_ports.hpp"
-#include "base/text/json_text.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::importing {
 namespace {
 
-using nlohmann::json;
+using json::Json;
 
 constexpr int repairs_max = 200;
 
 // Removes the setting that a problem names at its beginning, as in "checks[0].path is ...". If that
 // is in a list, the innermost item around it is removed.
-bool remove_named(json& settings, std::string_view problem) {
-  json* at = &settings;
-  json* holder = nullptr;  // Contains what will be removed.
+bool remove_named(Json& settings, std::string_view problem) {
+  Json* at = &settings;
+  Json* holder = nullptr;  // Contains what will be removed.
   std::string key;
   std::size_t index = 0;
   while (!problem.empty()) {
     if (problem.front() == '[' && at->is_array()) {
-      std::from_chars(problem.data() + 1, problem.data() + problem.size(), index);
+      problem.remove_prefix(1);
+      index = take_number<std::size_t>(problem).value_or(index);
       if (index >= at->size()) break;
       holder = at;
       at = &(*at)[index];
@@ -66,7 +66,7 @@ std::string repair(Settings& settings, Problem find_problem, Parse parse,
   for (int i = 0; i < repairs_max; ++i) {
     const std::string problem = find_problem(settings);
     if (problem.empty()) return {};
-    json object = json_from<json>(to_json(settings));
+    Json object = json_from<Json>(to_json(settings));
     if (!object.is_object() || !remove_named(object, problem)) return problem;
     auto rest = parse(printed(object));
     if (!rest || *rest == settings) return problem;

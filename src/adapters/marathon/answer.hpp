@@ -3,11 +3,14 @@
 
 #include <string>
 
-#include "adapters/marathon/object_reader.hpp"
+#include "adapters/json/object_reader.hpp"
 #include "api/model/access.hpp"
 #include "node/gateway/http.hpp"
 
 namespace cluster::marathon {
+
+using namespace json;
+using json::Finding;  // Not `cluster::Finding`.
 
 using gateway::HttpResponse;
 

@@ -13,14 +13,15 @@ namespace cluster::marathon {
 
 void tolerate(Findings& findings) {
   for (Finding& finding : findings) {
-    if (finding.what == unknown_field || finding.what.ends_with(replaced_by_vip))
+    if (finding.kind == FindingKind::unknown_field || finding.kind == FindingKind::overridden)
       finding.is_refusal = false;
   }
 }
 
 Findings drop_unknown_fields(Json& definition, bool is_pod) {
   Findings findings = (is_pod ? convert_pod(definition) : convert_app(definition)).findings;
-  std::erase_if(findings, [](const Finding& one) { return one.what != unknown_field; });
+  std::erase_if(findings,
+                [](const Finding& one) { return one.kind != FindingKind::unknown_field; });
   for (const Finding& finding : findings) {
     const Json::json_pointer field(finding.place);
     if (definition.contains(field)) definition[field.parent_pointer()].erase(field.back());

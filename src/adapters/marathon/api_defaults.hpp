@@ -1,8 +1,8 @@
 // The differences between an app that is posted to the API and one that is imported. Pure.
 #pragma once
 
+#include "adapters/json/object_reader.hpp"
 #include "adapters/marathon/conversion/app_conversion.hpp"
-#include "adapters/marathon/object_reader.hpp"
 
 namespace cluster::marathon {
 

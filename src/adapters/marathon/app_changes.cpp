@@ -45,10 +45,8 @@ Json deployed_part(Json definition) {
 }
 
 std::uint32_t instances_in(const Json& definition, bool is_pod) {
-  static const Json nothing;
   Findings findings;  // The conversion reports them.
-  const bool has_scaling = is_pod && definition.contains("scaling");
-  const Json& holder = !is_pod ? definition : has_scaling ? definition["scaling"] : nothing;
+  const Json& holder = is_pod ? field_in(definition, "scaling") : definition;
   return ObjectReader(holder, "", findings).whole("instances", 1, rules::instances_max);
 }
 
@@ -342,7 +340,7 @@ class Planner {
     auto& notes = service.settings.notes;
     notes[target.is_pod ? pod_note : app_note] = printed(definition);
     notes[deployment_note] = options_.version;
-    if (!target.is_pod) notes[ports_note] = printed({{"ports", assigned}});
+    if (!target.is_pod) notes[ports_note] = printed(Json{{"ports", assigned}});
     const Json around = groups_around(target.id);
     if (!around.is_null()) notes[group_note] = printed(around);
     resolve_groups(service_of(target.id), services_, service.settings.depends_on);
@@ -505,8 +503,7 @@ HttpResponse deployment_answer(const Reading& reading, const std::vector<std::st
 
 Plan plan_new_app(const Reading& reading, Json app, const ChangeOptions& options) {
   if (!app.is_object()) return invalid({{"", "is an object"}});
-  const std::string id =
-      absolute_id(app.value("id", Json("")).is_string() ? app["id"].get<std::string>() : "");
+  const std::string id = absolute_id(text_in(app, "id"));
   if (std::string problem = problem_of_id(id); !problem.empty()) return invalid({{"/id", problem}});
   if (reading.find(id) != nullptr) {
     return refusal(409, "An app with id [" + id + "] already exists.");
@@ -532,8 +529,7 @@ Plan plan_updates(const Reading& reading, const Json& updates, bool keeps_others
     const Json& update = updates[i];
     const std::string place = "/" + std::to_string(i);
     if (!update.is_object()) return invalid({{place, "is an object"}});
-    const Json id = update.value("id", Json(""));
-    const std::string whole = absolute_id(id.is_string() ? id.get<std::string>() : "");
+    const std::string whole = absolute_id(text_in(update, "id"));
     if (std::string problem = problem_of_id(whole); !problem.empty()) {
       return invalid({{place + "/id", problem}});
     }
@@ -590,9 +586,7 @@ Plan plan_pod(const Reading& reading, const std::string& id, Json pod,
               const ChangeOptions& options) {
   if (!pod.is_object()) return invalid({{"", "is an object"}});
   const bool is_new = id.empty();
-  const Json own = pod.value("id", Json(""));
-  const std::string whole =
-      is_new ? absolute_id(own.is_string() ? own.get<std::string>() : "") : id;
+  const std::string whole = is_new ? absolute_id(text_in(pod, "id")) : id;
   if (std::string problem = problem_of_id(whole); !problem.empty()) {
     return invalid({{"/id", problem}});
   }

@@ -5,8 +5,8 @@
 #include <set>
 #include <utility>
 
-#include "adapters/container/option_syntax.hpp"
 #include "api/model/service.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::marathon {
@@ -22,7 +22,7 @@ Json typed_route_value(const std::string& key, const std::string& text) {
     return number ? Json(*number) : Json(text);
   }
   Json all;
-  for (const std::string& part : container::split_at(text, ',')) {
+  for (const std::string& part : split<std::string>(text, ",")) {
     const std::string item(without_spaces(part));
     if (key == "auth") {
       const std::size_t colon = item.find(':');

@@ -5,11 +5,13 @@
 
 #include <string>
 
-#include "adapters/marathon/object_reader.hpp"
+#include "adapters/json/object_reader.hpp"
 #include "cluster/service_settings.hpp"
 #include "cluster/task_settings.hpp"
 
 namespace cluster::marathon {
+
+using namespace json;
 
 // Adds routes to `service`, and their ports to `network`. An invalid route is a fatal finding, and
 // is not added.

@@ -1,9 +1,11 @@
 // Says what becomes of the fields of Marathon's apps, pods and groups.
 #pragma once
 
-#include "adapters/marathon/field_reader.hpp"
+#include "adapters/json/field_reader.hpp"
 
 namespace cluster::marathon {
+
+using namespace json;
 
 using enum Support;
 

@@ -59,7 +59,7 @@ class GroupUpdate {
       }
     }
     in.skip({"version", "enforceRole"});
-    in.finish(unknown_field);
+    in.finish(FindingKind::unknown_field);
     tolerate(findings_);
   }
 
@@ -182,8 +182,7 @@ Plan plan_group_rollback(const Reading& reading, const std::string& id, const st
 
 Plan plan_new_group(const Reading& reading, const Json& group, const ChangeOptions& options) {
   if (!group.is_object()) return invalid({{"", "is an object"}});
-  const Json own = group.value("id", Json());
-  const std::string id = absolute_id(own.is_string() ? own.get<std::string>() : "");
+  const std::string id = absolute_id(text_in(group, "id"));
   if (id != "/" && reading.has_group(id)) {
     return refusal(409, "Group " + id + " is already created. Use PUT to change this group.");
   }

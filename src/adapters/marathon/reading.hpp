@@ -9,11 +9,13 @@
 #include <string_view>
 #include <vector>
 
-#include "adapters/marathon/object_reader.hpp"
+#include "adapters/json/object_reader.hpp"
 #include "adapters/marathon/team_scope.hpp"
 #include "master/operator/queries/queries.hpp"
 
 namespace cluster::marathon {
+
+using namespace json;
 
 // The notes of a service (`ServiceSettings::notes`) that this API writes.
 inline constexpr const char* app_note = "marathon";      // The app, as its user defined it.

@@ -16,20 +16,6 @@ constexpr std::size_t callbacks_max = 50;
 constexpr std::ptrdiff_t project_callbacks_max = 10;
 constexpr std::size_t url_size_max = 2000;
 
-Json read_object(std::string_view text) {
-  auto object = parse_json(text);
-  return object && object->is_object() ? *std::move(object) : Json::object();
-}
-
-std::vector<std::string> texts_in(const Json& list) {
-  std::vector<std::string> texts;
-  if (!list.is_array()) return texts;
-  for (const Json& one : list) {
-    if (one.is_string()) texts.push_back(one.get<std::string>());
-  }
-  return texts;
-}
-
 std::string problem_of_url(std::string_view url) {
   const std::string_view host = url.starts_with("http://")    ? url.substr(7)
                                 : url.starts_with("https://") ? url.substr(8)
@@ -47,9 +33,9 @@ std::string problem_of_url(std::string_view url) {
 
 GroupDependencies read_groups(std::string_view text) {
   GroupDependencies groups;
-  const Json stored = read_object(text);
+  const Json stored = parse_object(text);
   for (const auto& [group, dependencies] : stored.items()) {
-    const std::vector<std::string> its = texts_in(dependencies);
+    const std::vector<std::string> its = texts_in(stored, group);
     groups[group] = {its.begin(), its.end()};
   }
   return groups;
@@ -85,19 +71,15 @@ Result<std::string> edit_groups(std::string_view text, const GroupEdit& edit) {
 
 std::vector<Callback> read_callbacks(std::string_view text) {
   std::vector<Callback> callbacks;
-  const Json stored = read_object(text);
+  const Json stored = parse_object(text);
   for (const auto& [url, owner] : stored.items()) {
     if (!owner.is_object()) continue;
-    const Json principal = owner.value("principal", Json());
-    const Json token = owner.value("token", Json());
-    const Json project = owner.value("project", Json());
-    const Json id = owner.value("project_id", Json());
     callbacks.push_back({.url = url,
-                         .principal = principal.is_string() ? principal.get<std::string>() : "",
-                         .groups = texts_in(owner.value("groups", Json())),
-                         .token = token.is_string() ? token.get<std::string>() : "",
-                         .project = project.is_string() ? project.get<std::string>() : "",
-                         .project_id = id.is_string() ? id.get<std::string>() : ""});
+                         .principal = text_in(owner, "principal"),
+                         .groups = texts_in(owner, "groups"),
+                         .token = text_in(owner, "token"),
+                         .project = text_in(owner, "project"),
+                         .project_id = text_in(owner, "project_id")});
   }
   return callbacks;
 }

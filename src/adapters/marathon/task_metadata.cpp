@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "adapters/marathon/object_reader.hpp"
+#include "adapters/json/object_reader.hpp"
 #include "adapters/marathon/reading.hpp"
 #include "api/model/service.hpp"
 
@@ -38,7 +38,7 @@ std::string metadata_text(const TaskMetadata& metadata) {
   for (const TaskMetadata::Port& port : metadata.ports) {
     ports.push_back({{"name", port.name}, {"labels", port.labels}});
   }
-  return printed({{"labels", metadata.labels}, {"portDefinitions", ports}});
+  return printed(Json{{"labels", metadata.labels}, {"portDefinitions", ports}});
 }
 
 TaskMetadata stored_metadata(const ServiceRecord& service, const JobId& job) {

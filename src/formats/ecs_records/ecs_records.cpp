@@ -6,7 +6,7 @@ namespace cluster::ecs {
 
 // Release 1.0 did not record which containers have checks. The main one reports all of them.
 Json current_task_record(Json task) {
-  if (!field(task, "containers").is_array()) return task;
+  if (!field_in(task, "containers").is_array()) return task;
   for (Json& container : task["containers"]) {
     if (!container.is_object() || container.contains("checked")) continue;
     const bool is_main = text_in(container, "native").empty();
@@ -29,7 +29,7 @@ void add_noted_events(const Json& note, const std::string& name, Json& service) 
   if (!note.contains("lacksCount")) return;
   service["events"].push_back(
       {{"id", name + "/count"},
-       {"createdAt", field(service, "createdAt")},
+       {"createdAt", field_in(service, "createdAt")},
        {"message",
         fmt::format("(service {}) was created without desiredCount, so with no tasks.", name)}});
 }

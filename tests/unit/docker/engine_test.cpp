@@ -19,10 +19,10 @@ using EngineWords = std::vector<std::string>;
 
 Result<ContainerConfig> engine_config(const std::string& body) {
   const std::string id(64, 'a');
-  const Json image = marathon::parse_json(R"({"Entrypoint": ["init"], "Cmd": ["serve"],
+  const Json image = json::parse_json(R"({"Entrypoint": ["init"], "Cmd": ["serve"],
       "Env": ["A=image", "B=image"], "Volumes": {"/data": {}}})")
                          .value();
-  return convert_container(with_image_defaults(marathon::parse_json(body).value(), image, id), id);
+  return convert_container(with_image_defaults(json::parse_json(body).value(), image, id), id);
 }
 
 StageSpec engine_stage(const std::string& body) {
@@ -127,16 +127,16 @@ TEST_CASE("paths may have any version and images any spelling", "[engine]") {
 }
 
 TEST_CASE("Docker's keys match in any case, and those of users keep theirs", "[engine]") {
-  const auto given = marathon::parse_json(R"({"version": 3, "labels": {"name": "a"},
+  const auto given = json::parse_json(R"({"version": 3, "labels": {"name": "a"},
       "RollbackConfig": {"order": "stop-first"}, "networks": [{"TARGET": "b", "Image": "c"}]})");
-  CHECK(marathon::printed(canonical_body("/services/*/update", given.value())) ==
+  CHECK(printed(canonical_body("/services/*/update", given.value())) ==
         R"({"Labels":{"name":"a"},"Networks":[{"Target":"b"}],)"
         R"("RollbackConfig":{"Order":"stop-first"}})");
   CHECK_FALSE(engine_config(R"({"hostconfig": {"maskedpaths": ["/a"]}})"));
 }
 
 TEST_CASE("a container of an earlier version stays usable and gains no privileges", "[engine]") {
-  Json record = marathon::parse_json(R"({"body": {"Image": "a", "Cmd": ["sh"], "name": "b",
+  Json record = json::parse_json(R"({"body": {"Image": "a", "Cmd": ["sh"], "name": "b",
       "HostConfig": {"NetworkMode": "host", "DnsSearch": ["test"], "Init": false,
                      "Tmpfs": {"/run": "unheard-of"}}}})")
                     .value();
@@ -155,7 +155,7 @@ TEST_CASE("a container of an earlier version stays usable and gains no privilege
 TEST_CASE("a container of an earlier version gains no options that were ignored", "[engine]") {
   const auto stage_of = [](const std::string& fields) {
     const std::string body = R"({"Image": "a", "Cmd": ["sh"], )" + fields + "}";
-    const Json record = marathon::parse_json(R"({"body": )" + body + "}").value();
+    const Json record = json::parse_json(R"({"body": )" + body + "}").value();
     return convert_stored_container(record, "c").value().job.stages.front();
   };
   const std::string on_host = R"("NetworkingConfig": {"EndpointsConfig": {"host": {}}})";
@@ -170,8 +170,8 @@ TEST_CASE("a container of an earlier version gains no options that were ignored"
 
 TEST_CASE("changes of an image are read as in a Dockerfile", "[engine]") {
   const auto config = with_image_changes({}, {"ENV A one two\nenv B=\"${A}!\" C='$A'", "CMD a b"});
-  CHECK(texts_at(config.value(), "Env") == EngineWords{"A=one two", "B=one two!", "C=$A"});
-  CHECK(texts_at(config.value(), "Cmd") == EngineWords{"/bin/sh", "-c", "a b"});
+  CHECK(texts_in(config.value(), "Env") == EngineWords{"A=one two", "B=one two!", "C=$A"});
+  CHECK(texts_in(config.value(), "Cmd") == EngineWords{"/bin/sh", "-c", "a b"});
   for (const char* bad : {"RUN x", "ENV A", "ENV A=\"", "ENV A=${B:-c}", "EXPOSE x", "USER"})
     CHECK_FALSE(with_image_changes({}, {bad}));
 }
@@ -211,7 +211,7 @@ TEST_CASE("filters select images by age and name, and containers by ancestor", "
     const auto rows = select_images(images, query, {});
     if (!rows) return std::to_string(status_of(rows.error()));
     std::string found;
-    for (const Json& row : *rows) found += text_at(row, "Id").back();
+    for (const Json& row : *rows) found += text_in(row, "Id").back();
     return found;
   };
   CHECK(tags({{"filters", R"({"before": ["app:3"], "dangling": ["0"]})"}}) == "21");

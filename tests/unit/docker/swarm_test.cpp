@@ -9,10 +9,9 @@ namespace {
 Result<ConvertedService> convert_patched_service(const std::string& patch,
                                                  const ServiceContext& context = {
                                                      .change = ServiceChange::update}) {
-  Json spec =
-      marathon::parse_json(R"({"Name":"web","TaskTemplate":{"ContainerSpec":{"Image":"web"}}})")
-          .value();
-  spec.merge_patch(marathon::parse_json(patch).value());
+  Json spec = json::parse_json(R"({"Name":"web","TaskTemplate":{"ContainerSpec":{"Image":"web"}}})")
+                  .value();
+  spec.merge_patch(json::parse_json(patch).value());
   const auto complete = complete_service_spec(spec);
   if (!complete) return complete.error();
   auto converted = convert_service(*complete, context);
@@ -26,9 +25,7 @@ TEST_CASE("an update replaces as many tasks at a time as its parallelism says", 
   Json patch = {{"Mode", {{"replicated", {{"Replicas", replicas}}}}},
                 {"UpdateConfig", {{"Parallelism", 2}}}};
   const auto deployment = [&] {
-    return convert_patched_service(marathon::printed(patch))
-        .value()
-        .job.service_settings.deployment;
+    return convert_patched_service(printed(patch)).value().job.service_settings.deployment;
   };
 
   CHECK((replicas * deployment().healthy_min + 99) / 100 == replicas - 2);
@@ -154,13 +151,13 @@ TEST_CASE("a rollback by the leader restores the spec under a higher version", "
                        {"Native", {{"After", number - 1}}},
                        {"Spec", {{"Labels", {{"v", std::to_string(number)}}}}}};
     native.versions.push_back(
-        {.number = number, .settings = {.notes = {{swarm_note, marathon::printed(note)}}}});
+        {.number = number, .settings = {.notes = {{swarm_note, printed(note)}}}});
   }
   const auto shown_in = [&](DeploymentState state) {
     native.deployment->state = state;
     const SwarmService service = swarm_service_of(native).value();
-    return labels_at(service.spec(), "Labels")["v"] + "@" + std::to_string(service.index()) + " " +
-           text_at(json_at(service.object, "UpdateStatus"), "State");
+    return map_in(service.spec(), "Labels")["v"] + "@" + std::to_string(service.index()) + " " +
+           text_in(field_in(service.object, "UpdateStatus"), "State");
   };
 
   CHECK(shown_in(DeploymentState::running) == "2@2 updating");

@@ -67,8 +67,7 @@ TEST_CASE("a registered definition has defaults and can be registered again", "[
   const Json definition = web_definition();
   CHECK(text_in(definition, "cpu") == "512");
   CHECK(text_in(definition, "memory") == "1024");
-  CHECK(marathon::printed(registered_definition(definition).value()) ==
-        marathon::printed(definition));
+  CHECK(printed(registered_definition(definition).value()) == printed(definition));
 }
 
 TEST_CASE("expressions become placement rules or are rejected", "[ecs]") {
@@ -147,8 +146,7 @@ TEST_CASE("a page continues after an item that was removed", "[ecs]") {
     return page(in, "all", items, {.size = 2}).value();
   };
   const Json first = next(Json::object(), {{"a", 1}, {"b", 2}, {"c", 3}});
-  CHECK(marathon::printed(next(pick(first, "nextToken"), {{"a", 1}, {"c", 3}})) ==
-        R"({"all":[3]})");
+  CHECK(printed(next(pick(first, "nextToken"), {{"a", 1}, {"c", 3}})) == R"({"all":[3]})");
 }
 
 TEST_CASE("records expire a day after their change, unless their object exists", "[ecs]") {

@@ -156,7 +156,7 @@ TEST_CASE("a job of Chronos is a schedule, and is read as it was written", "[gat
   CHECK(page["successCount"] == 0);
   CHECK(page["lastSuccess"] == "");
   // Clients send back what they have read.
-  CHECK(world.create(marathon::printed(page)) == 204);
+  CHECK(world.create(printed(page)) == 204);
   CHECK(graph_text(world.jobs()) == "node,nightly,fresh,idle\n");
 }
 
@@ -199,7 +199,7 @@ TEST_CASE("a job of Chronos runs after its parents", "[gateway][chronos]") {
   const Json page = job_page(world.job("load"));
   CHECK(page["parents"] == Json::array({"nightly", "my job"}));
   CHECK_FALSE(page.contains("schedule"));
-  CHECK(world.request("POST", path, marathon::printed(page)) == 204);
+  CHECK(world.request("POST", path, printed(page)) == 204);
   CHECK(summary_page(world.jobs())["jobs"][0]["parents"] == page["parents"]);
   CHECK(graph_text(world.jobs()) ==
         "node,load,fresh,idle\nnode,my job,fresh,idle\nnode,nightly,fresh,idle\n"
@@ -331,7 +331,7 @@ TEST_CASE("a container of Chronos is converted like one of Marathon", "[gateway]
   REQUIRE(stage.settings.downloads.size() == 1);
   CHECK_FALSE(stage.settings.downloads.front().extract);
   Names places;
-  for (const marathon::Finding& one : job.findings) places.push_back(one.place);
+  for (const json::Finding& one : job.findings) places.push_back(one.place);
   CHECK(places == Names{"/container/forcePullImage", "/container/parameters/0"});
 }
 

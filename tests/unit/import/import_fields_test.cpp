@@ -16,7 +16,7 @@
 namespace cluster::importing {
 namespace {
 
-using marathon::FieldGroup;
+using json::FieldGroup;
 
 // "`a`, `b`"
 std::string names_of(const FieldTable& table, Support support) {
@@ -73,7 +73,7 @@ TEST_CASE("each field belongs to one group of its table", "[import]") {
         std::istringstream words{std::string(group.names)};
         for (std::string word; words >> word;) {
           INFO(table->object << ": " << word);
-          const marathon::FieldGroup found = marathon::find_field(*table, word).value();
+          const json::FieldGroup found = json::find_field(*table, word).value();
           CHECK(found.names == group.names);
           CHECK(found.support == group.support);
           CHECK(found.why == group.why);

@@ -133,7 +133,7 @@ TEST_CASE("each harmless field of Kubernetes has a case that leaves the jobs unc
   }
   CHECK(full.losses() == Lines{});
   for (const FieldTable* table : kubernetes::all) {
-    for (const marathon::FieldGroup& group : table->groups) {
+    for (const json::FieldGroup& group : table->groups) {
       if (group.support != Support::without_effect || group.why == kubernetes::by_system) continue;
       std::istringstream names{std::string(group.names)};
       for (std::string name; names >> name;) {

@@ -20,24 +20,18 @@ void warn_if_set(ObjectReader& in, std::initializer_list<std::string_view> names
   }
 }
 
-Result<std::vector<std::string>> warnings_of(const Json& body, const Findings& findings) {
+Result<std::vector<std::string>> warnings_of(const Json& body, Findings findings) {
+  constexpr Wording wording{.root = "the body"};
+  std::erase_if(findings, [&](const Finding& finding) {
+    if (finding.kind != FindingKind::unsupported_field || !finding.place.starts_with('/'))
+      return false;
+    const Json::json_pointer place(finding.place);
+    return body.contains(place) && !is_really_set(body.at(place));
+  });
+  if (std::string refusals = refusals_text(findings, wording); !refusals.empty())
+    return Error{Errc::invalid_argument, std::move(refusals)};
   std::vector<std::string> warnings;
-  std::string refusals;
-  for (const marathon::Finding& finding : findings) {
-    if (finding.what == marathon::unsupported_field && finding.place.starts_with('/')) {
-      const Json::json_pointer place(finding.place);
-      if (body.contains(place) && !is_really_set(body.at(place))) continue;
-    }
-    std::string text = finding.place.empty() ? "the body" : finding.place.substr(1);
-    std::ranges::replace(text, '/', '.');
-    text += " " + finding.what;
-    if (finding.is_refusal) {
-      refusals += (refusals.empty() ? "" : "; ") + text;
-    } else {
-      warnings.push_back(std::move(text));
-    }
-  }
-  if (!refusals.empty()) return Error{Errc::invalid_argument, refusals};
+  for (const Finding& finding : findings) warnings.push_back(finding_text(finding, wording));
   return warnings;
 }
 

@@ -9,13 +9,10 @@
 
 #include "adapters/container/container_options.hpp"
 #include "adapters/docker/common/formats.hpp"
-#include "adapters/marathon/object_reader.hpp"
+#include "adapters/json/object_reader.hpp"
 #include "cluster/task.hpp"
 
 namespace cluster::docker {
-
-using marathon::Findings;
-using marathon::ObjectReader;
 
 // False for null, false, 0, "", and lists and objects of only these, which Go sends for unset
 // fields.
@@ -25,7 +22,7 @@ void warn_if_set(ObjectReader&, std::initializer_list<std::string_view> names);
 
 // Returns the notes as warnings, or fails with the refusals. Call `ObjectReader::finish` without
 // an argument for each object of `body` first: only the fields that are really set count.
-Result<std::vector<std::string>> warnings_of(const Json& body, const Findings&);
+Result<std::vector<std::string>> warnings_of(const Json& body, Findings);
 
 Duration read_nanoseconds(ObjectReader&, std::string_view name, Duration if_zero = {});
 Labels read_environment(ObjectReader&);                                     // Env

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <chrono>
 #include <cmath>
 
 #include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::docker {
@@ -23,38 +23,6 @@ Result<void> normalize_boolean_filter(const std::string& key, std::vector<std::s
 }
 
 }  // namespace
-
-const Json& json_at(const Json& object, std::string_view name) {
-  static const Json none;
-  const auto found = object.find(name);
-  return found == object.end() ? none : *found;
-}
-
-std::string text_at(const Json& object, std::string_view name) {
-  const Json& value = json_at(object, name);
-  return value.is_string() ? value.get<std::string>() : "";
-}
-
-std::int64_t number_at(const Json& object, std::string_view name) {
-  const Json& value = json_at(object, name);
-  return value.is_number_integer() ? value.get<std::int64_t>() : 0;
-}
-
-std::vector<std::string> texts_at(const Json& object, std::string_view name) {
-  std::vector<std::string> texts;
-  for (const Json& value : json_at(object, name)) {
-    if (value.is_string()) texts.push_back(value.get<std::string>());
-  }
-  return texts;
-}
-
-Labels labels_at(const Json& object, std::string_view name) {
-  Labels labels;
-  for (const auto& [key, value] : json_at(object, name).items()) {
-    if (value.is_string()) labels[key] = value.get<std::string>();
-  }
-  return labels;
-}
 
 bool is_object_name(std::string_view name) {
   const auto is_letter = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0; };
@@ -75,10 +43,8 @@ std::string time_text(WallTime time) {
 
 Result<WallTime> parse_time(std::string_view text, WallTime now) {
   if (text.empty()) return WallTime();
-  double seconds = 0;
-  const auto [end, failure] = std::from_chars(text.begin(), text.end(), seconds);
-  if (failure == std::errc() && end == text.end() && std::abs(seconds) < 1e11)
-    return WallTime(std::chrono::milliseconds(std::llround(std::max(seconds, 0.0) * 1000)));
+  if (const auto seconds = to_number<double>(text); seconds && std::abs(*seconds) < 1e11)
+    return WallTime(std::chrono::milliseconds(std::llround(std::max(*seconds, 0.0) * 1000)));
   if (const auto time = parse_utc_time(text)) return *time;
   if (const auto age = parse_duration(text))
     return now - std::chrono::floor<WallTime::duration>(*age);
@@ -99,7 +65,7 @@ bool query_flag(const Query& query, const std::string& name) {
 Result<Filters> Filters::parse(const Query& query, std::initializer_list<std::string_view> known) {
   const Error malformed{Errc::invalid_argument, R"(invalid filter; write {"label":["a=b"]})"};
   const std::string text = query_text(query, "filters");
-  const auto json = marathon::parse_json(text.empty() ? "null" : text);
+  const auto json = parse_json(text.empty() ? "null" : text);
   if (!json || !(json->is_object() || json->is_null())) return malformed;
   Filters filters;
   for (const auto& [key, values] : json->items()) {

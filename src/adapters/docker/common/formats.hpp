@@ -8,25 +8,19 @@
 #include <string_view>
 #include <vector>
 
-#include "adapters/marathon/object_reader.hpp"
+#include "adapters/json/object_reader.hpp"
 #include "cluster/client/logs.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
 
 namespace cluster::docker {
 
-using marathon::Json;
+using namespace json;
+using json::Finding;  // Not `cluster::Finding`.
 using Labels = std::map<std::string, std::string>;
 using Query = std::map<std::string, std::string>;
 
 inline constexpr const char* api_version = "1.44";
-
-// These never throw. They return null or an empty value for a missing member or another type.
-const Json& json_at(const Json& object, std::string_view name);
-std::string text_at(const Json& object, std::string_view name);
-std::int64_t number_at(const Json& object, std::string_view name);
-std::vector<std::string> texts_at(const Json& object, std::string_view name);
-Labels labels_at(const Json& object, std::string_view name);
 
 bool is_object_name(std::string_view);  // [a-zA-Z0-9][a-zA-Z0-9_.-]*, at most 200 characters.
 bool is_network_name(std::string);      // It may also have spaces.

@@ -4,9 +4,9 @@
 #include <condition_variable>
 #include <mutex>
 
-#include "adapters/container/option_syntax.hpp"
 #include "base/random.hpp"
 #include "base/text/hex.hpp"
+#include "base/text/parse.hpp"
 #include "runtime/http/target.hpp"
 
 namespace cluster::docker {
@@ -14,7 +14,7 @@ namespace cluster::docker {
 std::vector<std::string> query_values(const Request& request, const std::string& name) {
   const std::string& target = request.exchange.request().target;
   std::vector<std::string> values;
-  for (const std::string& part : container::split_at(target.substr(target.find('?') + 1), '&')) {
+  for (const std::string& part : split<std::string>(target.substr(target.find('?') + 1), "&")) {
     if (auto form = http::parse_form(part); form.contains(name)) values.push_back(form[name]);
   }
   return values;
@@ -40,8 +40,7 @@ void discard_body(Request& request) {
 }
 
 Reply json_reply(const Json& body, int status) {
-  return {
-      .status = status, .content_type = "application/json", .body = marathon::printed(body) + "\n"};
+  return {.status = status, .content_type = "application/json", .body = printed(body) + "\n"};
 }
 
 Reply error_reply(int status, const std::string& message) {
@@ -105,7 +104,7 @@ bool pause_for(const Scope& scope, Duration time) {
 Result<Json> read_record(const Scope& scope, const std::string& key) {
   const auto record = scope.records.get(key);
   if (!record) return record.error();
-  return marathon::parse_json(*record ? (*record)->value : "null");
+  return parse_json(*record ? (*record)->value : "null");
 }
 
 hosting::RecordWrite event_record(std::string_view type, const std::string& action,
@@ -125,7 +124,7 @@ hosting::RecordWrite event_record(std::string_view type, const std::string& acti
   }
   return {.key = event_records + hex_of(static_cast<std::uint64_t>(now.count())) +
                  hex_of(system_random()),
-          .value = marathon::printed(event)};
+          .value = printed(event)};
 }
 
 }  // namespace cluster::docker

@@ -7,13 +7,13 @@
 #include <utility>
 #include <vector>
 
-#include "adapters/container/option_syntax.hpp"
 #include "adapters/docker/engine/container_files.hpp"
 #include "adapters/docker/engine/container_runs.hpp"
 #include "adapters/docker/engine/routes.hpp"
 #include "agentlib/files/decompressed.hpp"
 #include "agentlib/files/plain_tar_reader.hpp"
 #include "base/text/base64.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::docker {
@@ -86,7 +86,7 @@ Result<std::optional<agentlib::TarEntry>> archive_header_of(Request& request,
 // Follows all links of the path inside the container. As in Docker, the result need not exist.
 Result<std::string> resolve_archive_path(Request& request, const std::string& task) {
   constexpr int lookups_max = 100;
-  std::vector<std::string> rest = container::split_at(archive_path(request), '/');
+  std::vector<std::string> rest = split<std::string>(archive_path(request), "/");
   std::ranges::reverse(rest);
   std::string resolved;
   for (int lookups = 0; !rest.empty();) {
@@ -103,7 +103,7 @@ Result<std::string> resolve_archive_path(Request& request, const std::string& ta
       continue;
     }
     if ((*header)->link.starts_with('/')) resolved.clear();
-    const std::vector<std::string> names = container::split_at((*header)->link, '/');
+    const std::vector<std::string> names = split<std::string>((*header)->link, "/");
     rest.insert(rest.end(), names.rbegin(), names.rend());
   }
   return resolved.empty() ? "/" : resolved;
@@ -123,11 +123,11 @@ Result<Reply> stat_archive_path(Request& request, const std::string& task) {
   if (entry.kind == agentlib::TarKind::fifo) mode |= 1U << 25;
   const std::chrono::seconds modified(std::clamp<std::int64_t>(entry.modified, 0, UINT32_MAX));
   std::string header;
-  append_base64(marathon::printed({{"name", entry.path.substr(0, entry.path.find('/'))},
-                                   {"size", entry.size},
-                                   {"mode", mode},
-                                   {"mtime", time_text(WallTime(modified))},
-                                   {"linkTarget", *target}}),
+  append_base64(printed(Json{{"name", entry.path.substr(0, entry.path.find('/'))},
+                             {"size", entry.size},
+                             {"mode", mode},
+                             {"mtime", time_text(WallTime(modified))},
+                             {"linkTarget", *target}}),
                 header);
   return Reply{.content_type = "application/x-tar",
                .headers = {{"X-Docker-Container-Path-Stat", header}}};

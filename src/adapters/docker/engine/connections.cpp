@@ -114,7 +114,7 @@ Result<NetworkAttachment> join_network(const Scope& scope, Container& container,
                                        const EndpointConfig& wanted) {
   auto found = find_network(scope, wanted.network);
   if (!found) return found;
-  for (const auto& [name, value] : labels_at(wanted.options, "DriverOpts")) {
+  for (const auto& [name, value] : map_in(wanted.options, "DriverOpts")) {
     // Docker's own drivers ignore all others.
     if (name.starts_with("com.docker.network."))
       return Error{Errc::invalid_argument, "DriverOpts has " + name + ", which is not supported"};
@@ -130,7 +130,7 @@ Result<NetworkAttachment> join_network(const Scope& scope, Container& container,
   if (known == container.networks.end())
     known = container.networks.insert(known, {.id = found->id, .name = found->name});
   known->aliases = wanted.aliases;
-  if (!wanted.options.empty()) container.endpoints[found->id] = marathon::printed(wanted.options);
+  if (!wanted.options.empty()) container.endpoints[found->id] = printed(wanted.options);
   return found;
 }
 
@@ -147,7 +147,7 @@ Result<void> add_container_networks(const Scope& scope, const Container& contain
     for (const std::string& name : {container.name, container.short_id(), settings.hostname}) {
       if (found->name != "bridge" && name.size() <= 63) found->aliases.push_back(name);
     }
-    add_dns_links(texts_at(endpoint_of(container, network.id), "Links"), settings.network);
+    add_dns_links(texts_in(endpoint_of(container, network.id), "Links"), settings.network);
     attachments.push_back(*std::move(found));
   }
   // Without an address it cannot be cut off, and loses only its names.
@@ -176,7 +176,7 @@ Result<void> apply_container_networks(const Scope& scope, const Container& conta
 Result<void> add_container_links(const Scope& scope, const Container& container, StageSpec& stage) {
   const auto stored = read_record(scope, container_config_key(container.id));
   if (!stored) return stored.error();
-  const auto links = texts_at(json_at(json_at(*stored, "body"), "HostConfig"), "Links");
+  const auto links = texts_in(field_in(field_in(*stored, "body"), "HostConfig"), "Links");
   // The variables and /etc/hosts of a running container cannot change.
   if (container.is_running() ||
       std::ranges::count(container.networks, "bridge", &ContainerNetwork::name) == 0) {
@@ -199,7 +199,7 @@ Result<Reply> remove_link(Request& request) {
   if (!owner) return owner.error();
   const auto done =
       change_container_body(request, *owner, [&](const Container&, Json& body) -> Result<void> {
-        auto links = texts_at(body["HostConfig"], "Links");
+        auto links = texts_in(body["HostConfig"], "Links");
         const auto is_named = [&](const std::string& one) {
           return ContainerLink(one).alias == request.name.substr(slash + 1);
         };

@@ -1,11 +1,11 @@
 #include "adapters/docker/engine/container.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "base/field_json.hpp"
 #include "base/reasons/sentences.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::docker {
 namespace {
@@ -14,9 +14,8 @@ constexpr std::size_t container_tasks_max = 10;
 
 std::uint32_t number_in_reason(const TypedReason& reason, const std::string& name) {
   const std::string text = reason.value(name);
-  std::uint32_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
+  std::string_view digits = text;
+  return take_number<std::uint32_t>(digits).value_or(0);
 }
 
 void record_exit(Container& container, const TaskInfo& task) {
@@ -54,8 +53,7 @@ Result<Container> decode_container(std::string_view json, std::uint64_t revision
 
 Json endpoint_of(const Container& container, const std::string& network_id) {
   const auto found = container.endpoints.find(network_id);
-  const auto json = marathon::parse_json(found == container.endpoints.end() ? "{}" : found->second);
-  return json ? *json : Json::object();
+  return parse_object(found == container.endpoints.end() ? "{}" : found->second);
 }
 
 Json health_of(const Container& container) {

@@ -5,12 +5,12 @@
 #include <cmath>
 #include <utility>
 
+#include "adapters/container/option_findings.hpp"
 #include "adapters/container/option_syntax.hpp"
 #include "adapters/docker/common/body_schema.hpp"
 #include "adapters/docker/common/fields.hpp"
 #include "adapters/docker/resources/attachments.hpp"
 #include "adapters/marathon/declared_routes.hpp"
-#include "adapters/marathon/option_findings.hpp"
 #include "api/model/service_volumes.hpp"
 #include "base/task/task_memory.hpp"
 #include "cluster/rules.hpp"
@@ -139,9 +139,9 @@ void apply_container_options(ObjectReader& in, ObjectReader& host, container::Pr
     host.refuse("Runtime", "is nvidia, but the container has no GPUs; add --gpus N");
     options.runtime.clear();
   }
-  marathon::report_losses(
+  container::report_losses(
       container::apply_options(options, stage.settings, stage.command.environment),
-      marathon::LossAudience::api, in,
+      container::LossAudience::api, in,
       {{Option::health, "Healthcheck/Test"},
        {Option::privileged, "HostConfig/Privileged"},
        {Option::cap_add, "HostConfig/CapAdd"},
@@ -255,7 +255,7 @@ Result<ContainerConfig> read_container_body(const ContainerBody& body, const std
 
 // As in Docker's API before 1.52, a port without bindings gets any port of the host.
 void fill_empty_port_bindings(Json& body) {
-  if (!json_at(json_at(body, "HostConfig"), "PortBindings").is_object()) return;
+  if (!field_in(field_in(body, "HostConfig"), "PortBindings").is_object()) return;
   for (Json& bindings : body["HostConfig"]["PortBindings"]) {
     if (bindings.empty()) bindings = Json::array({{{"HostIp", ""}, {"HostPort", ""}}});
   }
@@ -267,34 +267,34 @@ Json with_image_defaults(Json body, const Json& image, const std::string& id) {
   for (const char* name : {"Cmd", "Entrypoint"}) {
     if (body[name].is_string()) body[name] = Json::array({body[name]});
   }
-  if (body["Entrypoint"].empty() && body["Cmd"].empty()) body["Cmd"] = json_at(image, "Cmd");
-  if (body["Entrypoint"].is_null()) body["Entrypoint"] = json_at(image, "Entrypoint");
+  if (body["Entrypoint"].empty() && body["Cmd"].empty()) body["Cmd"] = field_in(image, "Cmd");
+  if (body["Entrypoint"].is_null()) body["Entrypoint"] = field_in(image, "Entrypoint");
   if (!is_really_set(body["Entrypoint"])) body["Entrypoint"] = nullptr;
   for (const char* name : {"User", "WorkingDir", "StopSignal"}) {
-    if (!is_really_set(body[name])) body[name] = text_at(image, name);
+    if (!is_really_set(body[name])) body[name] = text_in(image, name);
   }
-  const Json& host = json_at(body, "HostConfig");
+  const Json& host = field_in(body, "HostConfig");
   const bool has_machine_name =
-      text_at(host, "NetworkMode") == "host" || text_at(host, "UTSMode") == "host";
+      text_in(host, "NetworkMode") == "host" || text_in(host, "UTSMode") == "host";
   if (!is_really_set(body["Hostname"])) body["Hostname"] = has_machine_name ? "" : id.substr(0, 12);
   for (const std::string name : {"Labels", "Healthcheck"}) {
-    for (const auto& item : json_at(image, name).items()) {
+    for (const auto& item : field_in(image, name).items()) {
       if (!body[name].is_null() && !body[name].is_object()) break;
       Json& own = body[name][item.key()];
       if (name == "Labels" ? own.is_null() : !is_really_set(own)) own = item.value();
     }
   }
   for (const char* name : {"ExposedPorts", "Volumes"}) {
-    if (json_at(image, name).is_object() && (body[name].is_null() || body[name].is_object()))
-      body[name].update(json_at(image, name));
+    if (field_in(image, name).is_object() && (body[name].is_null() || body[name].is_object()))
+      body[name].update(field_in(image, name));
   }
   fill_empty_port_bindings(body);
   if (body["Env"].is_null()) body["Env"] = Json::array();
-  const std::vector<std::string> own = texts_at(body, "Env");
+  const std::vector<std::string> own = texts_in(body, "Env");
   const auto name_of = [](const std::string& variable) {
     return variable.substr(0, variable.find('='));
   };
-  for (const std::string& variable : texts_at(image, "Env")) {
+  for (const std::string& variable : texts_in(image, "Env")) {
     if (body["Env"].is_array() && std::ranges::count(own, name_of(variable), name_of) == 0)
       body["Env"].push_back(variable);
   }

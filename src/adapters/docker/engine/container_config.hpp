@@ -43,6 +43,6 @@ Result<ContainerConfig> convert_container(const Json& body, const std::string& i
 Result<ContainerConfig> convert_stored_container(const Json& record, const std::string& id);
 
 // Reads an entry of EndpointsConfig.
-EndpointConfig read_endpoint(marathon::ObjectReader& parent, const std::string& field);
+EndpointConfig read_endpoint(ObjectReader& parent, const std::string& field);
 
 }  // namespace cluster::docker

@@ -8,8 +8,6 @@
 
 #include "adapters/docker/engine/image_selection.hpp"
 #include "adapters/docker/resources/attachments.hpp"
-#include "base/text/json_text.hpp"
-#include "base/text/json_writer.hpp"
 #include "base/text/line_pattern.hpp"
 #include "cluster/text.hpp"
 
@@ -58,94 +56,50 @@ std::string network_mode_of(const Container& container) {
   return container.networks.empty() ? "none" : container.networks.front().name;
 }
 
-void write_container_ports(JsonWriter& out, const Container& container) {
+Json container_ports(const Container& container) {
+  Json ports = Json::array();
+  if (!container.is_running()) return ports;
   for (const PublishedPort& port : container.ports) {
-    out.open_object();
-    out.field("IP", bound_address(port));
-    out.field("PrivatePort", port.target);
-    out.field("PublicPort", port.port);
-    out.field("Type", port.protocol);
-    out.close_object();
+    ports.push_back({{"IP", bound_address(port)},
+                     {"PrivatePort", port.target},
+                     {"PublicPort", port.port},
+                     {"Type", port.protocol}});
   }
   for (const std::string& name : container.exposed) {
     if (std::ranges::count(container.ports, name, container_port_name) > 0) continue;
-    out.open_object();
-    out.field("PrivatePort", std::strtoul(name.c_str(), nullptr, 10));
-    out.field("Type", name.ends_with("udp") ? "udp" : "tcp");
-    out.close_object();
+    ports.push_back({{"PrivatePort", std::strtoul(name.c_str(), nullptr, 10)},
+                     {"Type", name.ends_with("udp") ? "udp" : "tcp"}});
   }
+  return ports;
 }
 
-void write_container_networks(JsonWriter& out, const Container& container) {
+Json container_networks(const Container& container) {
   const std::string& address = container.address;
-  out.open_object();
-  out.key("Networks");
-  out.open_object();
+  Json networks = Json::object();
   for (const ContainerNetwork& network : container.networks) {
-    out.key(is_network_name(network.name) ? network.name : network.id);
-    out.open_object();
-    out.field("NetworkID", network.id);
-    out.field("IPAddress", address);
-    out.field("Gateway", address.empty() ? "" : address.substr(0, address.rfind('.')) + ".1");
-    out.close_object();
+    networks[is_network_name(network.name) ? network.name : network.id] = {
+        {"NetworkID", network.id},
+        {"IPAddress", address},
+        {"Gateway", address.empty() ? "" : address.substr(0, address.rfind('.')) + ".1"}};
   }
-  out.close_object();
-  out.close_object();
-}
-
-void write_container_summary(JsonWriter& out, const Container& container, WallTime now) {
-  out.open_object();
-  out.field("Id", container.id);
-  out.key("Names");
-  out.open_array();
-  out.value("/" + container.name);
-  out.close_array();
-  out.field("Image", container.image);
-  out.field("ImageID", container.image_id);
-  std::string command;
-  for (const std::string& word : container.command)
-    command +=
-        (command.empty() ? "" : " ") + (word.find(' ') == word.npos ? word : "'" + word + "'");
-  out.field("Command", command);
-  out.field("Created", container.created / 1000);
-  out.field("State", container_state(container));
-  out.field("Status", container_status(container, now));
-  out.key("Ports");
-  out.open_array();
-  if (container.is_running()) write_container_ports(out, container);
-  out.close_array();
-  out.key("Labels");
-  out.raw(container.labels.empty() ? "{}" : marathon::printed(container.labels));
-  out.key("HostConfig");
-  out.open_object();
-  out.field("NetworkMode", network_mode_of(container));
-  out.close_object();
-  out.key("NetworkSettings");
-  write_container_networks(out, container);
-  out.key("Mounts");
-  out.raw(container.mounts.empty() ? "[]"
-                                   : marathon::printed(mounts_json({.volumes = container.mounts})));
-  out.close_object();
+  return {{"Networks", std::move(networks)}};
 }
 
 Json container_network_details(const Container& container) {
-  std::string text;
-  JsonWriter out(text);
-  write_container_networks(out, container);
-  Json settings = json_from<Json>(text);
+  Json settings = container_networks(container);
   for (const ContainerNetwork& network : container.networks) {
     Json& endpoint = settings["Networks"][network.name];
     endpoint["Aliases"] = network.aliases.empty() ? Json() : Json(network.aliases);
     const Json options = endpoint_of(container, network.id);
     for (const char* name : {"Links", "DriverOpts", "IPAMConfig"})
-      endpoint[name] = json_at(options, name);
+      endpoint[name] = field_in(options, name);
     endpoint["EndpointID"] = container.is_running() ? container.id : "";
     endpoint["IPPrefixLen"] = container.address.empty() ? 0 : 24;
     endpoint["MacAddress"] = container.mac_address;
     endpoint["GlobalIPv6Address"] = "";
   }
   for (const char* name : {"IPAddress", "Gateway", "MacAddress"})
-    settings[name] = text_at(json_at(settings["Networks"], "bridge"), name);
+    settings[name] = text_in(field_in(settings["Networks"], "bridge"), name);
   Json& ports = settings["Ports"] = Json::object();
   if (!container.is_running()) return settings;
   for (const std::string& name : container.exposed) ports[name] = nullptr;
@@ -234,12 +188,11 @@ Result<void> check_state_filters(const Filters& filters) {
     return Error{Errc::invalid_argument, "invalid filter '" + text + "'"};
   };
   for (const std::string& state : filters.values("status")) {
-    if (!marathon::has_word("created restarting running removing paused exited dead", state))
+    if (!has_word("created restarting running removing paused exited dead", state))
       return invalid("status=" + state);
   }
   for (const std::string& health : filters.values("health")) {
-    if (!marathon::has_word("starting healthy unhealthy none", health))
-      return invalid("health=" + health);
+    if (!has_word("starting healthy unhealthy none", health)) return invalid("health=" + health);
   }
   for (const std::string& code : filters.values("exited")) {
     if (!parse_whole_number(code.substr(code.starts_with('-') ? 1 : 0), 0, INT32_MAX))
@@ -300,13 +253,24 @@ Result<std::vector<const Container*>> select_containers(const std::vector<Contai
   return rows;
 }
 
-std::string container_list_json(const std::vector<const Container*>& containers, WallTime now) {
-  std::string text;
-  JsonWriter out(text);
-  out.open_array();
-  for (const Container* container : containers) write_container_summary(out, *container, now);
-  out.close_array();
-  return text;
+Json container_summary(const Container& container, WallTime now) {
+  std::string command;
+  for (const std::string& word : container.command)
+    command +=
+        (command.empty() ? "" : " ") + (word.find(' ') == word.npos ? word : "'" + word + "'");
+  return {{"Id", container.id},
+          {"Names", Json::array({"/" + container.name})},
+          {"Image", container.image},
+          {"ImageID", container.image_id},
+          {"Command", command},
+          {"Created", container.created / 1000},
+          {"State", container_state(container)},
+          {"Status", container_status(container, now)},
+          {"Ports", container_ports(container)},
+          {"Labels", container.labels},
+          {"HostConfig", {{"NetworkMode", network_mode_of(container)}}},
+          {"NetworkSettings", container_networks(container)},
+          {"Mounts", mounts_json({.volumes = container.mounts})}};
 }
 
 Json container_details(const Container& container, Json body) {
@@ -318,11 +282,11 @@ Json container_details(const Container& container, Json body) {
   body["Labels"] = container.labels;
   for (const char* name : {"OpenStdin", "StdinOnce", "AttachStdin", "AttachStdout", "AttachStderr"})
     body[name] = body[name] == true;
-  const std::string driver = text_at(host["LogConfig"], "Type");
+  const std::string driver = text_in(host["LogConfig"], "Type");
   host["LogConfig"] = {{"Type", driver.empty() ? "json-file" : driver},
-                       {"Config", labels_at(host["LogConfig"], "Config")}};
-  if (text_at(host, "Runtime").empty()) host["Runtime"] = "runc";
-  if (const std::string mode = text_at(host, "NetworkMode"); mode.empty() || mode == "default")
+                       {"Config", map_in(host["LogConfig"], "Config")}};
+  if (text_in(host, "Runtime").empty()) host["Runtime"] = "runc";
+  if (const std::string mode = text_in(host, "NetworkMode"); mode.empty() || mode == "default")
     host["NetworkMode"] = network_mode_of(container);
   host["AutoRemove"] = container.auto_remove;
   if (host["RestartPolicy"].is_null())

@@ -13,7 +13,7 @@ namespace cluster::docker {
 // Only the filter "ancestor" needs the images.
 Result<std::vector<const Container*>> select_containers(const std::vector<Container>&, const Query&,
                                                         const ImagesByDigest& = {});
-std::string container_list_json(const std::vector<const Container*>&, WallTime now);
+Json container_summary(const Container&, WallTime now);  // A row of /containers/json.
 // `body` is the stored request that has created it.
 Json container_details(const Container&, Json body);
 

@@ -33,7 +33,7 @@ Result<std::string> container_name_in(const Query& query, const std::string& oth
 }
 
 hosting::RecordWrite container_name_claim(const Container& container) {
-  return {container_name_key(container.name), marathon::printed({{"id", container.id}}), 0};
+  return {container_name_key(container.name), printed(Json{{"id", container.id}}), 0};
 }
 
 Error explain_name_conflict(const Scope& scope, const std::string& name, const Error& error) {
@@ -41,7 +41,7 @@ Error explain_name_conflict(const Scope& scope, const std::string& name, const E
   const auto owner = read_record(scope, container_name_key(name));
   return {Errc::conflict,
           "Conflict. The container name \"/" + name + "\" is already in use by container \"" +
-              (owner ? text_at(*owner, "id") : "") +
+              (owner ? text_in(*owner, "id") : "") +
               "\". You have to remove (or rename) that container to be able to reuse that name."};
 }
 
@@ -54,15 +54,14 @@ Result<void> check_name_is_free(const Scope& scope, const std::string& name) {
 }
 
 Result<void> check_host_config(Request& request, const Json& host) {
-  const std::string driver = text_at(json_at(host, "LogConfig"), "Type");
+  const std::string driver = text_in(field_in(host, "LogConfig"), "Type");
   if (!driver.empty() &&
-      !marathon::has_word(
-          "none local json-file syslog journald gelf fluentd awslogs splunk gcplogs", driver))
+      !has_word("none local json-file syslog journald gelf fluentd awslogs splunk gcplogs", driver))
     return Error{Errc::invalid_argument,
                  "logger: no log driver named '" + driver + "' is registered"};
   // A link shows the variables of another container.
-  return is_really_set(json_at(host, "Links")) ? request.exchange.require(Right::exec)
-                                               : Result<void>();
+  return is_really_set(field_in(host, "Links")) ? request.exchange.require(Right::exec)
+                                                : Result<void>();
 }
 
 Result<void> join_first_networks(const Scope& scope, Container& container,
@@ -82,32 +81,32 @@ Result<void> join_first_networks(const Scope& scope, Container& container,
 }
 
 Result<Reply> post_container(Request& request) {
-  Container container{.id = random_id(), .image = text_at(request.body, "Image")};
+  Container container{.id = random_id(), .image = text_in(request.body, "Image")};
   const auto name = container_name_in(request.query, "container_" + container.short_id());
   if (!name) return name.error();
   const auto image = find_image(request, container.image);
   if (!image) return image.error();
-  const Json body = with_image_defaults(request.body, json_at(*image, "config"), container.id);
+  const Json body = with_image_defaults(request.body, field_in(*image, "config"), container.id);
   auto config = convert_container(body, container.id);
   if (!config) return config.error();
   if (auto fits = check_platform(request.query, *image); !fits) return fits.error();
   StageSpec& stage = config->job.stages.front();
   if (auto added =
-          inherit_volumes(request, json_at(body, "HostConfig"), container.id, stage.settings);
+          inherit_volumes(request, field_in(body, "HostConfig"), container.id, stage.settings);
       !added)
     return added.error();
   container.name = *name;
-  container.image_id = text_at(*image, "digest");
+  container.image_id = text_in(*image, "digest");
   container.command = stage.command.argv;
-  container.labels = labels_at(body, "Labels");
+  container.labels = map_in(body, "Labels");
   container.created = stamp_of(wall_now());
   container.mounts = stage.settings.volumes;
   container.has_terminal = stage.settings.standard_input == StandardInput::open_terminal;
   container.auto_remove = config->auto_remove;
   container.has_layer = true;
-  for (const auto& [port, unused] : json_at(body, "ExposedPorts").items())
+  for (const auto& [port, unused] : field_in(body, "ExposedPorts").items())
     container.exposed.push_back(port.find('/') == port.npos ? port + "/tcp" : port);
-  if (auto valid = check_host_config(request, json_at(body, "HostConfig")); !valid)
+  if (auto valid = check_host_config(request, field_in(body, "HostConfig")); !valid)
     return valid.error();
   if (auto joined = join_first_networks(request, container, *config); !joined)
     return joined.error();
@@ -127,9 +126,9 @@ Result<Reply> post_container(Request& request) {
       {container_name_claim(container),
        {container_key(container.id), encode_container(container)},
        {container_config_key(container.id),
-        marathon::printed({{"body", body},
-                           {"image", text_at(*image, "source")},
-                           {"image_user", text_at(json_at(*image, "config"), "User")}})},
+        printed(Json{{"body", body},
+                     {"image", text_in(*image, "source")},
+                     {"image_user", text_in(field_in(*image, "config"), "User")}})},
        container_event(container, "create")});
   if (!written) return explain_name_conflict(request, container.name, written.error());
   if (const auto stored = store_bind_grant(request, container, *grant); !stored)
@@ -150,9 +149,10 @@ Result<Reply> get_containers(Request& request) {
   if (!images) return images.error();
   const auto rows = select_containers(*all, request.query, *images);
   if (!rows) return rows.error();
-  std::string text = container_list_json(*rows, wall_now());
-  if (!has_sizes) return Reply{.content_type = "application/json", .body = std::move(text)};
-  Json list = json_from<Json>(text);
+  const WallTime now = wall_now();
+  Json list = Json::array();
+  for (const Container* row : *rows) list.push_back(container_summary(*row, now));
+  if (!has_sizes) return Reply{.content_type = "application/json", .body = printed(list)};
   const auto sizes = volume_sizes(request);
   for (std::size_t i = 0; i < rows->size(); ++i)
     add_container_sizes(*(*rows)[i], sizes, *images, list[i]);
@@ -164,7 +164,7 @@ Result<Reply> get_container(Request& request, const Container& container) {
                           ? read_record(request, container_config_key(container.id))
                           : service_container_config(request, container);
   if (!stored) return stored.error();
-  Json body = json_at(*stored, "body");
+  Json body = field_in(*stored, "body");
   // The environment of a task needs this right too.
   if (!request.exchange.require(Right::exec)) body["Env"] = Json::array();
   Json details = container_details(container, std::move(body));

@@ -208,7 +208,7 @@ Result<JobSpec> stored_job_of(const Scope& scope, const Container& container) {
   auto config = convert_stored_container(*stored, container.id);
   if (!config) return config.error();
   TaskSettings& settings = config->job.stages.front().settings;
-  settings.image = text_at(*stored, "image");
+  settings.image = text_in(*stored, "image");
   // With `host_users`, a named user needs the right `run-as`.
   if (!settings.user.empty() && settings.user == image_user_of(scope, *stored, container.image_id))
     settings.user.clear();

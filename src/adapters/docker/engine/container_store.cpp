@@ -32,7 +32,7 @@ void discard_layer(const Container& container, Writes& writes) {
   if (!container.has_layer || container.agent.empty()) return;
   writes.push_back(
       {.key = unused_layers + container.id + "/" + container.agent,
-       .value = marathon::printed({{"volume", container.layer()}, {"agent", container.agent}})});
+       .value = printed(Json{{"volume", container.layer()}, {"agent", container.agent}})});
 }
 
 void remove_released_volumes(const Scope& scope) {
@@ -40,8 +40,8 @@ void remove_released_volumes(const Scope& scope) {
   if (!all) return;
   TaskSettings settings;
   for (const hosting::Record& record : all->records) {
-    const auto json = marathon::parse_json(record.value);
-    for (const std::string& name : texts_at(json ? *json : Json(), "volumes"))
+    const auto json = parse_json(record.value);
+    for (const std::string& name : texts_in(json ? *json : Json(), "volumes"))
       settings.volumes.push_back({.kind = VolumeKind::persistent, .source = name});
   }
   if (!remove_anonymous_volumes(scope, settings) || scope.stop.stop_requested()) return;
@@ -51,9 +51,9 @@ void remove_released_volumes(const Scope& scope) {
 
 // The drain of a site may have copied a layer to another agent. Returns false if a copy remains.
 bool remove_moved_layer(const Scope& scope, const Json& layer, const VolumeList& copies) {
-  const std::string name = text_at(layer, "volume");
+  const std::string name = text_in(layer, "volume");
   return std::ranges::all_of(copies.volumes, [&](const VolumeInfo& copy) {
-    return unqualified_name(copy.name) != name || copy.agent == text_at(layer, "agent") ||
+    return unqualified_name(copy.name) != name || copy.agent == text_in(layer, "agent") ||
            scope.client.volume_api().remove(copy.name, {.agent = copy.agent}).get().has_value();
   });
 }
@@ -69,7 +69,7 @@ Result<std::vector<VolumeMount>> unnamed_volumes_of(const Scope& scope,
   if (mounts.empty()) return mounts;
   const auto stored = read_record(scope, container_config_key(container.id));
   if (!stored) return stored.error();
-  const std::string host = marathon::printed(json_at(json_at(*stored, "body"), "HostConfig"));
+  const std::string host = printed(field_in(field_in(*stored, "body"), "HostConfig"));
   std::erase_if(mounts, [&](const VolumeMount& one) { return host.find(one.source) != host.npos; });
   std::vector<VolumeMount> unnamed;
   for (const VolumeMount& mount : mounts) {
@@ -127,7 +127,7 @@ Result<Container> find_container(const Scope& scope, std::string name) {
   if (!found) {
     const auto named = read_record(scope, container_name_key(name));
     if (!named) return named.error();
-    found = load_container(scope, named->is_null() ? name : text_at(*named, "id"));
+    found = load_container(scope, named->is_null() ? name : text_in(*named, "id"));
   }
   return found ? refresh_container(scope, *std::move(found)) : found;
 }
@@ -249,16 +249,14 @@ Result<Container> change_container(const Scope& scope, Container container,
 Result<Container> change_container_body(
     const Scope& scope, Container container,
     const std::function<Result<void>(const Container&, Json&)>& change) {
-  return change_container(scope, std::move(container),
-                          [&](Container& now, Writes& writes) -> Result<void> {
-                            auto stored = read_record(scope, container_config_key(now.id));
-                            if (!stored) return stored.error();
-                            if (auto changed = change(now, (*stored)["body"]); !changed)
-                              return changed;
-                            writes = {{container_config_key(now.id), marathon::printed(*stored)},
-                                      container_event(now, "update")};
-                            return {};
-                          });
+  return change_container(
+      scope, std::move(container), [&](Container& now, Writes& writes) -> Result<void> {
+        auto stored = read_record(scope, container_config_key(now.id));
+        if (!stored) return stored.error();
+        if (auto changed = change(now, (*stored)["body"]); !changed) return changed;
+        writes = {{container_config_key(now.id), printed(*stored)}, container_event(now, "update")};
+        return {};
+      });
 }
 
 Result<void> erase_container(const Scope& scope, const Container& container, bool with_volumes) {
@@ -272,7 +270,7 @@ Result<void> erase_container(const Scope& scope, const Container& container, boo
   Json volumes = Json::array();
   for (const VolumeMount& mount : *own) volumes.push_back(mount.source);
   if (!volumes.empty())
-    writes.push_back({released_volumes + container.id, marathon::printed({{"volumes", volumes}})});
+    writes.push_back({released_volumes + container.id, printed(Json{{"volumes", volumes}})});
   if (const auto written = scope.records.write(std::move(writes)); !written) return written.error();
   // Lists remove containers automatically, and removing a volume lists the containers.
   if (volumes.empty() || container.auto_remove) return {};
@@ -288,17 +286,17 @@ void clean_up_containers(const Scope& scope) {
   if (!agents) return;
   std::optional<VolumeList> copies;
   for (const hosting::Record& record : layers->records) {
-    const auto layer = marathon::parse_json(record.value);
+    const auto layer = parse_json(record.value);
     // A container that has moved keeps its earlier layers until it is removed.
     const auto owner =
         scope.records.get(container_key(record.key.substr(record.key.find('/') + 1, 64)));
     if (!layer || !owner || *owner) continue;
     const auto agent =
-        std::ranges::find(*agents, AgentId(text_at(*layer, "agent")), &AgentInfo::id);
+        std::ranges::find(*agents, AgentId(text_in(*layer, "agent")), &AgentInfo::id);
     if (agent != agents->end() && agent->state != AgentPresence::gone) {
       if (!agent->is_connected) continue;
       const auto removed = scope.client.volume_api()
-                               .remove(text_at(*layer, "volume"), {.agent = agent->id.value()})
+                               .remove(text_in(*layer, "volume"), {.agent = agent->id.value()})
                                .get();
       if (!removed && removed.error().code != Errc::not_found) continue;
     }

@@ -4,10 +4,10 @@
 #include <map>
 #include <utility>
 
-#include "adapters/container/option_syntax.hpp"
 #include "adapters/docker/engine/container_store.hpp"
 #include "adapters/docker/resources/resources.hpp"
 #include "api/model/colocation.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::docker {
 namespace {
@@ -49,17 +49,17 @@ Result<std::string> group_of_volume_users(const Scope& scope, const Container& s
 
 Result<void> inherit_volumes(const Scope& scope, const Json& host_config, const std::string& id,
                              TaskSettings& settings) {
-  const std::string driver = text_at(host_config, "VolumeDriver");
+  const std::string driver = text_in(host_config, "VolumeDriver");
   for (VolumeMount& mount : settings.volumes) {
     if (driver.empty() || mount.kind != VolumeKind::persistent) continue;
     if (auto applied = apply_volume_driver({{"Driver", driver}}, mount); !applied) return applied;
   }
-  std::vector<std::string> sources = texts_at(host_config, "VolumesFrom");
+  std::vector<std::string> sources = texts_in(host_config, "VolumesFrom");
   std::ranges::reverse(sources);  // The last one wins.
   for (const std::string& text : sources) {
-    const std::vector<std::string> parts = container::split_at(text, ':');
+    const std::vector<std::string> parts = split<std::string>(text, ":");
     const std::string mode = parts.size() == 1 ? "rw" : parts[1];
-    if (parts.size() > 2 || !marathon::has_word("ro rw z Z ro,z ro,Z rw,z rw,Z", mode))
+    if (parts.size() > 2 || !has_word("ro rw z Z ro,z ro,Z rw,z rw,Z", mode))
       return Error{Errc::invalid_argument,
                    "HostConfig.VolumesFrom has '" + text + "'; write CONTAINER[:ro]"};
     auto source = find_any_container(scope, parts.front());

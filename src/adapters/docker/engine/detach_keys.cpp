@@ -1,6 +1,6 @@
 #include "adapters/docker/engine/detach_keys.hpp"
 
-#include "adapters/container/option_syntax.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::docker {
 
@@ -10,7 +10,7 @@ Result<DetachKeys> DetachKeys::parse(const std::string& text) {
   const Error invalid{Errc::invalid_argument, "Invalid detach keys (" + text +
                                                   ") provided; write up to 64 keys as in ctrl-a,x"};
   DetachKeys result;
-  for (const std::string& key : container::split_at(text.empty() ? "ctrl-p,ctrl-q" : text, ',')) {
+  for (const std::string& key : split<std::string>(text.empty() ? "ctrl-p,ctrl-q" : text, ",")) {
     if (key.size() == 1 || key == "DEL") {
       result.keys_ += key == "DEL" ? '\x7f' : key.front();
     } else if (key.size() == 6 && key.starts_with("ctrl-") &&

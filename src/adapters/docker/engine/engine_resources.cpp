@@ -42,7 +42,7 @@ void add_container_sizes(const Container& container,
   const auto written = static_cast<std::int64_t>(layer == sizes.end() ? 0 : layer->second);
   row["SizeRw"] = written;
   row["SizeRootFs"] =
-      written + (image == images.end() ? 0 : number_at(image->second.back(), "size"));
+      written + (image == images.end() ? 0 : number_in(image->second.back(), "size"));
 }
 
 Result<Reply> get_disk_usage(Request& request) {
@@ -59,16 +59,15 @@ Result<Reply> get_disk_usage(Request& request) {
   for (const char* list : {"Images", "Containers", "Volumes", "BuildCache"})
     usage[list] = Json::array();
   for (const Container& one : *containers) {
-    const auto row = marathon::parse_json(container_list_json({&one}, wall_now()));
-    if (row)
-      add_container_sizes(one, sizes, *images, usage["Containers"].emplace_back(row->front()));
+    Json& row = usage["Containers"].emplace_back(container_summary(one, wall_now()));
+    add_container_sizes(one, sizes, *images, row);
     ++users[one.image_id];
     for (const VolumeMount& mount : one.mounts) ++users[mount.source];
   }
   for (const std::vector<Json>& names : newest_images_first(*images)) {
     Json& row = usage["Images"].emplace_back(image_summary(names));
-    row.update({{"Containers", users[text_at(row, "Id")]}, {"SharedSize", 0}});
-    usage["LayersSize"] = number_at(usage, "LayersSize") + number_at(row, "Size");
+    row.update({{"Containers", users[text_in(row, "Id")]}, {"SharedSize", 0}});
+    usage["LayersSize"] = number_in(usage, "LayersSize") + number_in(row, "Size");
   }
   for (const StoredObject& one : *volumes) {
     usage["Volumes"].emplace_back(one.json)["UsageData"] = {

@@ -38,9 +38,9 @@ Result<void> serve_next_exec_request(const Scope& scope, const std::string& id,
     return news ? Result<void>() : news.error();
   }
   const hosting::Record& record = open->records.front();
-  if (const auto asked = marathon::parse_json(record.value); asked && asked->contains("rows")) {
-    const TerminalSize size{static_cast<std::uint16_t>(number_at(*asked, "rows")),
-                            static_cast<std::uint16_t>(number_at(*asked, "columns"))};
+  if (const auto asked = parse_json(record.value); asked && asked->contains("rows")) {
+    const TerminalSize size{static_cast<std::uint16_t>(number_in(*asked, "rows")),
+                            static_cast<std::uint16_t>(number_in(*asked, "columns"))};
     static_cast<void>(scope.client.exec_api().resize(session, size).get());
   }
   const auto removed = scope.records.remove(record.key, record.revision);
@@ -58,11 +58,11 @@ Result<bool> reach_exec(const Scope& scope, const std::string& id,
     if (!stored) return stored.error();
     if (stored->records.empty()) return false;
     const hosting::Record& exec = stored->records.front();
-    const auto json = marathon::parse_json(exec.value);
-    if (!json || text_at(*json, "state") != "running") return false;
+    const auto json = parse_json(exec.value);
+    if (!json || text_in(*json, "state") != "running") return false;
     // A mere probe shares an open request, because it must not overwrite a size.
     if (size || stored->records.size() == 1) {
-      const auto sent = scope.records.put(exec_request_key(id), marathon::printed(asked),
+      const auto sent = scope.records.put(exec_request_key(id), printed(asked),
                                           size ? std::nullopt : std::optional<std::uint64_t>(0));
       if (!sent && sent.error().code == Errc::conflict) continue;
       if (!sent) return sent.error();

@@ -39,7 +39,7 @@ class RelayedExecs {
 };
 
 TerminalSize console_size_in(const Json& body, TerminalSize otherwise) {
-  const Json& size = json_at(body, "ConsoleSize");
+  const Json& size = field_in(body, "ConsoleSize");
   if (!size.is_array() || size.size() != 2 || !size[0].is_number_unsigned() ||
       !size[1].is_number_unsigned())
     return otherwise;
@@ -55,7 +55,7 @@ Result<StartExecOptions> exec_options_of(const Json& body) {
                            .user = in.text("User"),
                            .directory = in.text("WorkingDir")};
   if (options.terminal) options.environment.emplace("TERM", "xterm");
-  if (in.texts("Cmd").empty() || texts_at(body, "Cmd").empty()) in.fatal("Cmd", "is missing");
+  if (in.texts("Cmd").empty() || texts_in(body, "Cmd").empty()) in.fatal("Cmd", "is missing");
   if (const auto keys = DetachKeys::parse(in.text("DetachKeys")); !keys) return keys.error();
   options.privileged = in.truth("Privileged", false);
   if (const auto valid = warnings_of(body, findings); !valid) return valid.error();
@@ -64,7 +64,7 @@ Result<StartExecOptions> exec_options_of(const Json& body) {
 
 // Arguments may be secret, and reading events needs only the right to view.
 std::string exec_action(const std::string& action, const Json& body) {
-  return action + " " + texts_at(body, "Cmd").front();
+  return action + " " + texts_in(body, "Cmd").front();
 }
 
 Result<Json> find_exec(Request& request) {
@@ -72,7 +72,7 @@ Result<Json> find_exec(Request& request) {
   const auto record = request.records.get(exec_key(request.name));
   if (!record) return record.error();
   if (!*record) return Error{Errc::not_found, "No such exec instance: " + request.name};
-  auto exec = marathon::parse_json((*record)->value);
+  auto exec = parse_json((*record)->value);
   if (exec) (*exec)["revision"] = (*record)->revision;
   return exec;
 }
@@ -81,7 +81,7 @@ hosting::RecordWrite exec_write(const std::string& id, Json exec, const char* st
   exec.erase("revision");
   exec["state"] = state;
   exec["changed"] = stamp_of(wall_now());
-  return {exec_key(id), marathon::printed(exec)};
+  return {exec_key(id), printed(exec)};
 }
 
 Result<Container> find_exec_container(const Scope& scope, const std::string& name) {
@@ -98,7 +98,7 @@ Result<Reply> post_exec(Request& request) {
   const auto container = find_exec_container(request, request.name);
   if (!container) return container.error();
   if (const auto valid = exec_options_of(request.body); !valid) return valid.error();
-  if (json_at(request.body, "Privileged") == true) {
+  if (field_in(request.body, "Privileged") == true) {
     if (auto allowed = request.exchange.require(Right::host); !allowed) return allowed.error();
   }
   const std::string id = random_id();
@@ -111,18 +111,18 @@ Result<Reply> post_exec(Request& request) {
 
 // Returns the exit code.
 std::uint32_t relay_exec(Request& request, const Json& body, const ExecSession& session) {
-  const bool is_detached = json_at(request.body, "Detach") == true;
-  const bool has_terminal = json_at(body, "Tty") == true;
+  const bool is_detached = field_in(request.body, "Detach") == true;
+  const bool has_terminal = field_in(body, "Tty") == true;
   const Client client = is_detached ? lasting_client(request) : request.client;
   std::optional<OutputStream> out;
   if (is_detached) {
     request.exchange.respond(empty_reply(200));
   } else {
-    out.emplace(request, json_at(request.body, "Tty") == true, true);
+    out.emplace(request, field_in(request.body, "Tty") == true, true);
   }
   const std::jthread input([&](const std::stop_token& stop) {
-    const bool has_input = out && json_at(body, "AttachStdin") == true;
-    const auto keys = has_terminal ? DetachKeys::parse(text_at(body, "DetachKeys")) : DetachKeys();
+    const bool has_input = out && field_in(body, "AttachStdin") == true;
+    const auto keys = has_terminal ? DetachKeys::parse(text_in(body, "DetachKeys")) : DetachKeys();
     if (has_input ? !relay_input(request, session, keys.value(), stop) : has_terminal) return;
     // As in Docker, the end of a terminal's input detaches the client, and the command continues.
     if (has_terminal) return request.exchange.end_stream();
@@ -134,8 +134,8 @@ std::uint32_t relay_exec(Request& request, const Json& body, const ExecSession& 
     if (!next && out) out->write(true, next.error().context + "\n");
     if (!next || !*next) return lost_exec_code;
     const ExecEvent& event = **next;
-    if (out && json_at(body, "AttachStdout") == true) out->write(false, event.output.view());
-    if (out && json_at(body, "AttachStderr") == true) out->write(true, event.error.view());
+    if (out && field_in(body, "AttachStdout") == true) out->write(false, event.output.view());
+    if (out && field_in(body, "AttachStderr") == true) out->write(true, event.error.view());
     if (!event.has_ended) continue;
     if (event.exit) return exit_code_of(*event.exit);
     const std::string problem = launch_error_text(event.message, event.detail);
@@ -149,23 +149,23 @@ std::uint32_t relay_exec(Request& request, const Json& body, const ExecSession& 
 Result<Reply> start_exec_instance(Request& request, RelayedExecs& relayed) {
   auto exec = find_exec(request);
   if (!exec) return exec.error();
-  if (text_at(*exec, "state") != "created")
+  if (text_in(*exec, "state") != "created")
     return Error{Errc::conflict, "exec command " + request.name + " has already run"};
-  const auto container = find_exec_container(request, text_at(*exec, "container"));
+  const auto container = find_exec_container(request, text_in(*exec, "container"));
   if (!container) return container.error();
-  const Json body = json_at(*exec, "body");
+  const Json body = field_in(*exec, "body");
   auto options = exec_options_of(body);
   if (!options) return options.error();
   options->size = console_size_in(request.body, options->size);
   hosting::RecordWrite claim = exec_write(request.name, *exec, "running");
-  claim.expected = static_cast<std::uint64_t>(number_at(*exec, "revision"));
+  claim.expected = static_cast<std::uint64_t>(number_in(*exec, "revision"));
   const auto claimed =
       request.records.write({claim, container_event(*container, exec_action("exec_start:", body),
                                                     {{"execID", request.name}})});
   if (!claimed) return claimed.error();
   const Client lasting = lasting_client(request);
   const auto session =
-      lasting.exec_api().start(container->task(), texts_at(body, "Cmd"), *options).get();
+      lasting.exec_api().start(container->task(), texts_in(body, "Cmd"), *options).get();
   std::uint32_t code = 126;
   std::jthread requests;
   if (session) {
@@ -191,34 +191,34 @@ Result<Reply> start_exec_instance(Request& request, RelayedExecs& relayed) {
 Result<Reply> get_exec(Request& request, const RelayedExecs& relayed) {
   bool is_relayed = relayed.find(request.name).has_value();
   auto exec = find_exec(request);
-  if (exec && !is_relayed && text_at(*exec, "state") == "running") {
+  if (exec && !is_relayed && text_in(*exec, "state") == "running") {
     const auto reached = reach_exec(request, request.name);
     if (!reached) return reached.error();
     is_relayed = *reached;
     exec = find_exec(request);
   }
   if (!exec) return exec.error();
-  const Json& body = json_at(*exec, "body");
-  const bool was_running = text_at(*exec, "state") == "running";
-  std::vector<std::string> arguments = texts_at(body, "Cmd");
+  const Json& body = field_in(*exec, "body");
+  const bool was_running = text_in(*exec, "state") == "running";
+  std::vector<std::string> arguments = texts_in(body, "Cmd");
   const std::string program = arguments.empty() ? "" : arguments.front();
   if (!arguments.empty()) arguments.erase(arguments.begin());
   // The CLI would take a command without an exit code for a success.
   return json_reply({{"ID", request.name},
-                     {"ContainerID", text_at(*exec, "container")},
+                     {"ContainerID", text_in(*exec, "container")},
                      {"Running", was_running && is_relayed},
                      {"ExitCode", was_running && !is_relayed ? Json(lost_exec_code)
-                                                             : json_at(*exec, "exit_code")},
+                                                             : field_in(*exec, "exit_code")},
                      {"Pid", 0},
-                     {"OpenStdin", json_at(body, "AttachStdin") == true},
-                     {"OpenStdout", json_at(body, "AttachStdout") == true},
-                     {"OpenStderr", json_at(body, "AttachStderr") == true},
+                     {"OpenStdin", field_in(body, "AttachStdin") == true},
+                     {"OpenStdout", field_in(body, "AttachStdout") == true},
+                     {"OpenStderr", field_in(body, "AttachStderr") == true},
                      {"ProcessConfig",
                       {{"entrypoint", program},
                        {"arguments", arguments},
-                       {"privileged", json_at(body, "Privileged") == true},
-                       {"tty", json_at(body, "Tty") == true},
-                       {"user", text_at(body, "User")}}}});
+                       {"privileged", field_in(body, "Privileged") == true},
+                       {"tty", field_in(body, "Tty") == true},
+                       {"user", text_in(body, "User")}}}});
 }
 
 Result<Reply> resize_exec_instance(Request& request, const RelayedExecs& relayed) {
@@ -254,10 +254,10 @@ void clean_up_execs(const Scope& scope) {
   const auto all = scope.records.list(exec_key(""));
   if (!all) return;
   for (const hosting::Record& record : all->records) {
-    const auto exec = marathon::parse_json(record.value);
+    const auto exec = parse_json(record.value);
     if (!exec) continue;
-    const std::chrono::minutes kept(text_at(*exec, "state") == "ended" ? 5 : 24 * 60);
-    if (time_of(static_cast<std::uint64_t>(number_at(*exec, "changed"))) + kept < wall_now())
+    const std::chrono::minutes kept(text_in(*exec, "state") == "ended" ? 5 : 24 * 60);
+    if (time_of(static_cast<std::uint64_t>(number_in(*exec, "changed"))) + kept < wall_now())
       static_cast<void>(scope.records.remove(record.key, record.revision));
   }
 }

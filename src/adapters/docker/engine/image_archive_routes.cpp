@@ -23,7 +23,7 @@ Result<SpooledImage> single_layer_image(ImageSpool& spool, const Result<SpooledB
                {"architecture", architecture_of(facts)},
                {"rootfs", {{"type", "layers"}, {"diff_ids", Json::array({layer->digest})}}}};
   for (const char* name : {"config", "created", "author"}) {
-    if (const Json& value = json_at(facts, name); !value.is_null() && value != "")
+    if (const Json& value = field_in(facts, name); !value.is_null() && value != "")
       json[name] = value;
   }
   // buildah cannot extend an image whose history lacks a layer.
@@ -53,7 +53,7 @@ Result<std::string> register_image(Request& request, ImageSpool& spool,
   if (record && !query_text(request.query, "repo").empty())
     record = store_image(request, *record, image_name_in(request.query, "repo"), "tag");
   if (!record) return record.error();
-  return text_at(*record, "digest");
+  return text_in(*record, "digest");
 }
 
 // Copies the body, and fails unless it is a tar archive.
@@ -92,11 +92,11 @@ Result<Reply> commit_container(Request& request) {
   if (!container) return container.error();
   const auto stored = read_record(request, container_config_key(container->id));
   if (!stored) return stored.error();
-  const Json merged = with_image_defaults(request.body, json_at(*stored, "body"), "");
+  const Json merged = with_image_defaults(request.body, field_in(*stored, "body"), "");
   Json config = Json::object();
   for (const char* name : {"User", "ExposedPorts", "Env", "Cmd", "Entrypoint", "Healthcheck",
                            "Volumes", "WorkingDir", "Labels", "StopSignal"})
-    config[name] = json_at(merged, name);
+    config[name] = field_in(merged, name);
   auto facts = new_image_facts(request, config);
   if (!facts) return facts.error();
   if (const auto parent = find_image(request, container->image_id))
@@ -132,7 +132,7 @@ Result<Json> record_of_loaded(const Scope& scope, ImageSpool& spool, const Spool
   if (!known) return known.error();
   for (const auto& [digest, names] : *known) {
     for (const Json& one : names) {
-      if (text_at(one, "saved_as") == image.config.digest) return one;
+      if (text_in(one, "saved_as") == image.config.digest) return one;
     }
   }
   const auto record = spool.store(scope, image);
@@ -155,7 +155,7 @@ Result<void> load_body(Request& request, std::string& lines) {
   for (const SpooledImage& image : *images) {
     const auto record = record_of_loaded(request, spool, image);
     if (!record) return record.error();
-    if (image.tags.empty()) tell("Loaded image ID: " + text_at(*record, "digest"));
+    if (image.tags.empty()) tell("Loaded image ID: " + text_in(*record, "digest"));
     for (const std::string& tag : image.tags) {
       if (auto named = store_image(request, *record, familiar_image_name(tag), "load"); !named)
         return named.error();
@@ -183,10 +183,10 @@ void note_saved_image(const Scope& scope, const std::string& digest, const Spool
   const auto all = scope.records.list(image_records);
   if (!all) return;
   for (const hosting::Record& record : all->records) {
-    auto image = marathon::parse_json(record.value);
-    if (!image || text_at(*image, "digest") != digest) continue;
+    auto image = parse_json(record.value);
+    if (!image || text_in(*image, "digest") != digest) continue;
     (*image)["saved_as"] = saved.config.digest;
-    static_cast<void>(scope.records.put(record.key, marathon::printed(*image), record.revision));
+    static_cast<void>(scope.records.put(record.key, printed(*image), record.revision));
   }
 }
 
@@ -223,14 +223,14 @@ Result<Reply> save_images(Request& request) {
   for (const std::string& name : *names) {
     const auto image = find_image(request, name);
     if (!image) return image.error();
-    const auto [place, is_new] = places.emplace(text_at(*image, "digest"), images.size());
+    const auto [place, is_new] = places.emplace(text_in(*image, "digest"), images.size());
     if (is_new) {
       const auto flat = flatten_image(request, spool, *image);
       if (!flat) return flat.error();
       note_saved_image(request, place->first, images.emplace_back(*flat));
     }
     const std::string tag = familiar_image_name(name);
-    if (tag == text_at(*image, "name") && tag.find('@') == tag.npos)
+    if (tag == text_in(*image, "name") && tag.find('@') == tag.npos)
       images[place->second].tags.push_back(tag);
   }
   request.exchange.begin_stream({.content_type = "application/x-tar"});
@@ -243,7 +243,7 @@ Result<Reply> save_images(Request& request) {
 Result<SpooledImage> flatten_image(Request& request, ImageSpool& spool, const Json& image) {
   const auto job = lasting_client(request)
                        .job_api()
-                       .submit(image_job(text_at(image, "source"), BuiltinCommand::pause))
+                       .submit(image_job(text_in(image, "source"), BuiltinCommand::pause))
                        .get();
   if (!job) return job.error();
   auto task = await_launch(request, job->id);

@@ -25,7 +25,7 @@ constexpr std::size_t dockerfile_size_max = 4 << 20;
 // A null value leaves an argument at its default.
 Result<Labels> build_map_in(const Query& query, const std::string& name) {
   const std::string text = query_text(query, name);
-  const auto json = marathon::parse_json(text.empty() || text == "null" ? "{}" : text);
+  const auto json = parse_json(text.empty() || text == "null" ? "{}" : text);
   const Error invalid{Errc::invalid_argument, name + " must be a JSON object of strings"};
   if (!json || !json->is_object()) return invalid;
   Labels values;
@@ -135,7 +135,7 @@ class DockerBuild {
     for (const char* name :
          {"networkmode", "extrahosts", "squash", "memory", "cpuquota", "shmsize"}) {
       const std::string value = lower_case(query_text(request_.query, name));
-      if (!value.empty() && !marathon::has_word("0 false default", value))
+      if (!value.empty() && !has_word("0 false default", value))
         tell("[Warning] " + std::string(name) + " has no effect on this cluster's builds\n");
     }
     if (const auto built = run(); !built) {
@@ -154,7 +154,7 @@ class DockerBuild {
     auto record = ImageSpool::store_built(request_, *std::move(layout));
     if (record) record = store_image(request_, *record, untagged_name(*record), "create");
     if (!record) return record.error();
-    const std::string id = text_at(*record, "digest");
+    const std::string id = text_in(*record, "digest");
     std::vector<std::string> tags = query_values(request_, "t");
     std::erase(tags, "");
     for (std::string& tag : tags) {
@@ -185,7 +185,7 @@ class DockerBuild {
     const auto image = find_image(request_, name);
     if (!image && image.error().code == Errc::not_found) return name;
     if (!image) return image.error();
-    const auto pulled = texts_at(image_summary(std::vector<Json>(1, *image)), "RepoDigests");
+    const auto pulled = texts_in(image_summary(std::vector<Json>(1, *image)), "RepoDigests");
     if (pulled.empty()) return export_base_image(*image);
     return build_.pull ? name : pulled.front();
   }
@@ -215,7 +215,7 @@ class DockerBuild {
   void tell(const std::string& text) {
     if (!is_quiet_) send({{"stream", text}});
   }
-  void send(const Json& message) { request_.exchange.write(marathon::printed(message) + "\r\n"); }
+  void send(const Json& message) { request_.exchange.write(printed(message) + "\r\n"); }
 
   Request& request_;
   const bool is_quiet_ = query_flag(request_.query, "q");

@@ -4,9 +4,9 @@
 #include <optional>
 #include <utility>
 
-#include "adapters/container/option_syntax.hpp"
 #include "base/task/setting_checks.hpp"
 #include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::docker {
@@ -23,7 +23,7 @@ std::optional<std::string> take_image_variable(std::string_view& text, const Jso
   text.remove_prefix(name.size());
   if (has_braces && !text.starts_with('}')) return std::nullopt;
   if (has_braces) text.remove_prefix(1);
-  for (const std::string& one : texts_at(config, "Env")) {
+  for (const std::string& one : texts_in(config, "Env")) {
     if (one.starts_with(name + "=")) return one.substr(name.size() + 1);
   }
   return name.empty() ? "$" : "";
@@ -60,8 +60,8 @@ bool assign_image_values(Json& config, bool is_label, ChangeWords words) {
     for (std::size_t i = 1; i < words.size(); ++i) words.front() += (i == 1 ? "=" : " ") + words[i];
     words.resize(1);
   }
-  Labels labels = labels_at(config, "Labels");
-  ChangeWords variables = texts_at(config, "Env");
+  Labels labels = map_in(config, "Labels");
+  ChangeWords variables = texts_in(config, "Env");
   for (const std::string& word : words) {
     const std::size_t sign = word.find('=');
     if (sign == 0 || sign == word.npos) return false;
@@ -76,7 +76,7 @@ bool assign_image_values(Json& config, bool is_label, ChangeWords words) {
 }
 
 bool apply_image_change(Json& config, const std::string& verb, const std::string& rest) {
-  const auto json = marathon::parse_json(rest);
+  const auto json = parse_json(rest);
   const bool is_list =
       json && json->is_array() &&
       std::all_of(json->begin(), json->end(), [](const Json& one) { return one.is_string(); });
@@ -99,7 +99,7 @@ bool apply_image_change(Json& config, const std::string& verb, const std::string
   }
   if (verb == "workdir") {
     config["WorkingDir"] =
-        (words[0].starts_with('/') ? "" : text_at(config, "WorkingDir") + "/") + words[0];
+        (words[0].starts_with('/') ? "" : text_in(config, "WorkingDir") + "/") + words[0];
   } else if (verb == "user" || verb == "stopsignal") {
     config[verb == "user" ? "User" : "StopSignal"] = words[0];
   } else {
@@ -112,7 +112,7 @@ bool apply_image_change(Json& config, const std::string& verb, const std::string
 
 Result<Json> with_image_changes(Json config, const std::vector<std::string>& changes) {
   for (const std::string& change : changes) {
-    for (const std::string& raw : container::split_at(change, '\n')) {
+    for (const std::string& raw : split<std::string>(change, "\n")) {
       const std::string_view line = without_spaces(raw);
       const std::size_t end = line.find_first_of(" \t");
       if (line.empty() ||

@@ -9,7 +9,7 @@
 namespace cluster::docker {
 namespace {
 
-bool is_named_record(const Json& image) { return text_at(image, "name") != untagged_name(image); }
+bool is_named_record(const Json& image) { return text_in(image, "name") != untagged_name(image); }
 
 // As in Docker, a tag and the digest in the same repository count as one name.
 bool has_several_names(const std::vector<Json>& names) {
@@ -17,7 +17,7 @@ bool has_several_names(const std::vector<Json>& names) {
   std::size_t tags = 0;
   for (const Json& one : names) {
     if (!is_named_record(one)) continue;
-    const std::string name = text_at(one, "name");
+    const std::string name = text_in(one, "name");
     repositories.insert(repository_of(name));
     if (name.find('@') == name.npos) ++tags;
   }
@@ -25,11 +25,11 @@ bool has_several_names(const std::vector<Json>& names) {
 }
 
 Result<void> untag_image(const Scope& scope, const Json& image, Json& report) {
-  const std::string name = text_at(image, "name");
+  const std::string name = text_in(image, "name");
   const auto written =
       scope.records.write({{.key = image_records + name},
                            event_record("image", is_named_record(image) ? "untag" : "delete",
-                                        text_at(image, "digest"), {{"name", name}})});
+                                        text_in(image, "digest"), {{"name", name}})});
   if (!written) return written.error();
   if (is_named_record(image)) report.push_back({{"Untagged", name}});
   return {};
@@ -41,10 +41,10 @@ Result<Labels> services_by_held_image(const Scope& scope) {
   if (!services) return services.error();
   Labels users;
   for (const SwarmService& service : *services) {
-    const Json& spec = json_at(json_at(service.spec(), "TaskTemplate"), "ContainerSpec");
-    const auto image = find_held_image(scope, text_at(spec, "Image"));
+    const Json& spec = field_in(field_in(service.spec(), "TaskTemplate"), "ContainerSpec");
+    const auto image = find_held_image(scope, text_in(spec, "Image"));
     if (!image) return image.error();
-    if (!image->is_null()) users[text_at(*image, "digest")] = service.name;
+    if (!image->is_null()) users[text_in(*image, "digest")] = service.name;
   }
   return users;
 }
@@ -56,8 +56,8 @@ Result<void> erase_image(const Scope& scope, const std::vector<Json>& names, boo
   if (is_needed) {
     if (auto kept = store_image(scope, image, untagged_name(image), "untag"); !kept)
       return kept.error();
-  } else if (json_at(image, "held") == true) {
-    if (auto released = lasting_client(scope).image_api().release(text_at(image, "source")).get();
+  } else if (field_in(image, "held") == true) {
+    if (auto released = lasting_client(scope).image_api().release(text_in(image, "source")).get();
         !released)
       return released;
   }
@@ -65,7 +65,7 @@ Result<void> erase_image(const Scope& scope, const std::vector<Json>& names, boo
     if (is_needed && !is_named_record(one)) continue;
     if (auto done = untag_image(scope, one, report); !done) return done;
   }
-  if (!is_needed) report.push_back({{"Deleted", text_at(image, "digest")}});
+  if (!is_needed) report.push_back({{"Deleted", text_in(image, "digest")}});
   return {};
 }
 
@@ -76,9 +76,9 @@ Result<Reply> delete_image(Request& request) {
   if (!image) return image.error();
   auto images = stored_images(request);
   if (!images) return images.error();
-  const std::string digest = text_at(*image, "digest");
+  const std::string digest = text_in(*image, "digest");
   const std::vector<Json>& names = images->try_emplace(digest, 1, *image).first->second;
-  const bool is_by_name = text_at(*image, "name") == familiar_image_name(request.name);
+  const bool is_by_name = text_in(*image, "name") == familiar_image_name(request.name);
   Json report = Json::array();
   if (is_by_name && std::ranges::count_if(names, is_named_record) > 1) {
     if (auto done = untag_image(request, *image, report); !done) return done.error();
@@ -103,7 +103,7 @@ Result<Reply> delete_image(Request& request) {
                                      (may_force ? " (must be forced)" : " (cannot be forced)") +
                                      " - image is being used by container " + one.short_id()};
   }
-  const bool is_needed = !users->empty() && (is_by_name || json_at(*image, "held") == true);
+  const bool is_needed = !users->empty() && (is_by_name || field_in(*image, "held") == true);
   if (auto done = erase_image(request, names, is_needed, report); !done) return done.error();
   return json_reply(report);
 }
@@ -127,10 +127,10 @@ Result<Reply> prune_images(Request& request) {
   for (const auto& [digest, names] : *images) {
     const Json summary = image_summary(names);
     if ((keeps_named && std::ranges::any_of(names, is_named_record)) ||
-        !filters->match_labels(labels_at(summary, "Labels")) || creation_of(names.back()) > *until)
+        !filters->match_labels(map_in(summary, "Labels")) || creation_of(names.back()) > *until)
       continue;
     if (auto done = erase_image(request, names, false, report); !done) return done.error();
-    size += number_at(summary, "Size");
+    size += number_in(summary, "Size");
   }
   return json_reply({{"ImagesDeleted", report}, {"SpaceReclaimed", size}});
 }

@@ -9,7 +9,7 @@ namespace cluster::docker {
 namespace {
 
 bool matches_reference(const std::string& pattern, const Json& image) {
-  const std::string name = text_at(image, "name");
+  const std::string name = text_in(image, "name");
   return name != untagged_name(image) &&
          (::fnmatch(pattern.c_str(), name.c_str(), FNM_PATHNAME) == 0 ||
           ::fnmatch(pattern.c_str(), repository_of(name).c_str(), FNM_PATHNAME) == 0);
@@ -45,7 +45,7 @@ Result<Json> select_image(const ImagesByDigest& images, const std::string& name)
   const std::string familiar = familiar_image_name(name);
   for (const auto& [digest, names] : images) {
     for (const Json& one : names) {
-      if (text_at(one, "name") == familiar) return one;
+      if (text_in(one, "name") == familiar) return one;
     }
   }
   std::string id = name.substr(name.find('@') + 1);
@@ -81,7 +81,7 @@ Result<Json> select_images(const ImagesByDigest& images, const Query& query, Wal
     if (names.empty() || created <= period->after || created >= period->before) continue;
     const Json row = image_summary(names);
     if (filters->equals("dangling", row["RepoTags"].empty() ? "true" : "false") &&
-        filters->match_labels(labels_at(row, "Labels")))
+        filters->match_labels(map_in(row, "Labels")))
       rows.push_back(row);
   }
   return rows;
@@ -91,12 +91,12 @@ std::set<std::string> with_descendants(const ImagesByDigest& images,
                                        const std::vector<std::string>& names) {
   std::set<std::string> ids;
   for (const std::string& name : names) {
-    if (const auto image = select_image(images, name)) ids.insert(text_at(*image, "digest"));
+    if (const auto image = select_image(images, name)) ids.insert(text_in(*image, "digest"));
   }
   for (std::size_t known = 0; known < ids.size();) {
     known = ids.size();
     for (const auto& [digest, records] : images) {
-      if (ids.contains(text_at(json_at(records.back(), "origin"), "Parent"))) ids.insert(digest);
+      if (ids.contains(text_in(field_in(records.back(), "origin"), "Parent"))) ids.insert(digest);
     }
   }
   return ids;

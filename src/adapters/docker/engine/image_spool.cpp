@@ -132,7 +132,7 @@ Result<SpooledBlob> ImageSpool::add(
 }
 
 Result<SpooledBlob> ImageSpool::add_json(const Json& json) {
-  return add([&](const ArchiveSink& sink) { return sink(marathon::printed(json)); });
+  return add([&](const ArchiveSink& sink) { return sink(printed(json)); });
 }
 
 std::string ImageSpool::path_of(const SpooledBlob& blob) const {
@@ -140,7 +140,7 @@ std::string ImageSpool::path_of(const SpooledBlob& blob) const {
 }
 
 Result<Json> ImageSpool::read_json(const SpooledBlob& blob) const {
-  return marathon::parse_json(agentlib::read_file(path_of(blob), spooled_json_max).value_or(""));
+  return parse_json(agentlib::read_file(path_of(blob), spooled_json_max).value_or(""));
 }
 
 Result<std::vector<SpooledImage>> ImageSpool::read_archive(agentlib::TarReader& archive) {
@@ -153,12 +153,12 @@ Result<std::vector<SpooledImage>> ImageSpool::read_archive(agentlib::TarReader& 
   if (manifest->size() > archive_entries_max) return bad_image_archive("has too many images");
   std::vector<SpooledImage> images;
   for (const Json& entry : *manifest) {
-    const auto config = index->find(text_at(entry, "Config"));
+    const auto config = index->find(text_in(entry, "Config"));
     if (!config) return config.error();
-    images.push_back({.config = *config, .tags = texts_at(entry, "RepoTags")});
+    images.push_back({.config = *config, .tags = texts_in(entry, "RepoTags")});
     const auto json = read_json(*config);
-    const auto digests = texts_at(json_at(json ? *json : Json(), "rootfs"), "diff_ids");
-    const auto names = texts_at(entry, "Layers");
+    const auto digests = texts_in(field_in(json ? *json : Json(), "rootfs"), "diff_ids");
+    const auto names = texts_in(entry, "Layers");
     if (names.empty() || digests.size() != names.size())
       return bad_image_archive("has a configuration that does not list its layers");
     for (std::size_t i = 0; i < names.size(); ++i) {
@@ -225,10 +225,10 @@ Result<Json> ImageSpool::store_built(const Scope& scope,
 
 Result<Json> ImageSpool::store_manifest(const Scope& scope, const SpooledBlob& manifest) const {
   const auto parts = read_json(manifest);
-  const auto config = parts ? read_json({text_at(json_at(*parts, "config"), "digest")}) : parts;
+  const auto config = parts ? read_json({text_in(field_in(*parts, "config"), "digest")}) : parts;
   if (!config) return config;
   // Without a record, nobody could release the stored image.
-  if (marathon::printed(json_at(*config, "config")).size() > hosting::record_size_max / 2)
+  if (printed(field_in(*config, "config")).size() > hosting::record_size_max / 2)
     return Error{Errc::too_large,
                  "the image's configuration is too large; shorten its labels and variables"};
   const auto stored = scope.client.image_api()
@@ -241,7 +241,7 @@ Result<Json> ImageSpool::store_manifest(const Scope& scope, const SpooledBlob& m
                  {"held", true},
                  {"pulled", stamp_of(wall_now())}};
   for (const char* name : {"config", "created", "author", "architecture"})
-    record[name] = json_at(*config, name);
+    record[name] = field_in(*config, name);
   return record;
 }
 

@@ -5,10 +5,10 @@
 #include <map>
 #include <utility>
 
-#include "adapters/container/option_syntax.hpp"
 #include "adapters/docker/engine/container_runs.hpp"
 #include "adapters/docker/engine/image_selection.hpp"
 #include "adapters/docker/engine/routes.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::docker {
@@ -47,11 +47,11 @@ Result<Json> describe_image(const Scope& scope, const std::string& name,
       return Error{Errc::failed, "the agent has not described the image " + name};
     text += (*event)->data.view();
   }
-  auto image = marathon::parse_json(text);
+  auto image = parse_json(text);
   if (!image) return image;
   (*image)["source"] = is_native_image(name)
                            ? name
-                           : name.substr(0, name.find('@')) + "@" + text_at(*image, "digest");
+                           : name.substr(0, name.find('@')) + "@" + text_in(*image, "digest");
   (*image)["pulled"] = stamp_of(wall_now());
   return image;
 }
@@ -62,7 +62,7 @@ Result<Json> pull_image(const Scope& scope, const std::string& name, const Query
   if (!image) return image;
   if (auto fits = check_platform(query, *image); !fits) return fits.error();
   Json record = *image;
-  if (const auto known = find_image(scope, text_at(*image, "digest"))) {
+  if (const auto known = find_image(scope, text_in(*image, "digest"))) {
     record = *known;
     image->erase("pulled");
     record.update(*image);
@@ -76,7 +76,7 @@ Result<Reply> get_distribution(Request& request) {
   const Json platforms =
       Json::array({{{"os", "linux"}, {"architecture", architecture_of(*image)}}});
   return json_reply(
-      {{"Descriptor", {{"digest", text_at(*image, "digest")}}}, {"Platforms", platforms}});
+      {{"Descriptor", {{"digest", text_in(*image, "digest")}}}, {"Platforms", platforms}});
 }
 
 Result<Reply> get_images(Request& request) {
@@ -93,11 +93,11 @@ Result<Reply> get_image(Request& request) {
   auto images = stored_images(request);
   if (!images) return images.error();
   Json details =
-      image_summary(images->try_emplace(text_at(*image, "digest"), 1, *image).first->second);
+      image_summary(images->try_emplace(text_in(*image, "digest"), 1, *image).first->second);
   details["Created"] = time_text(creation_of(*image));
-  details["Author"] = text_at(*image, "author");
-  details["Config"] = json_at(*image, "config");
-  if (const Json& origin = json_at(*image, "origin"); origin.is_object()) {
+  details["Author"] = text_in(*image, "author");
+  details["Config"] = field_in(*image, "config");
+  if (const Json& origin = field_in(*image, "origin"); origin.is_object()) {
     details.update(origin);
     // It has the variables of a container.
     if (!request.exchange.require(Right::exec)) details["Config"]["Env"] = Json::array();
@@ -124,8 +124,8 @@ Result<Reply> post_image(Request& request) {
   });
   if (!image && !is_streaming) return image.error();
   if (image) {
-    send({{"status", "Digest: " + text_at(*image, "digest")}});
-    const bool is_same = before && text_at(*before, "digest") == text_at(*image, "digest");
+    send({{"status", "Digest: " + text_in(*image, "digest")}});
+    const bool is_same = before && text_in(*before, "digest") == text_in(*image, "digest");
     send({{"status",
            (is_same ? "Status: Image is up to date for " : "Status: Downloaded newer image for ") +
                name}});
@@ -165,15 +165,15 @@ std::string image_name_in(const Query& query, const std::string& parameter) {
 Result<Json> store_image(const Scope& scope, Json image, const std::string& name,
                          const char* action) {
   image["name"] = name;
-  Writes writes{{image_records + name, marathon::printed(image)},
+  Writes writes{{image_records + name, printed(image)},
                 event_record("image", action, name, {{"name", name}})};
   auto earlier = read_record(scope, image_records + name);
   if (!earlier) return earlier;
   // A pulled image that loses its tag stays known by its id. A held one has that record already.
-  if (!earlier->is_null() && !is_native_image(text_at(*earlier, "source")) &&
-      text_at(*earlier, "digest") != text_at(image, "digest")) {
+  if (!earlier->is_null() && !is_native_image(text_in(*earlier, "source")) &&
+      text_in(*earlier, "digest") != text_in(image, "digest")) {
     (*earlier)["name"] = untagged_name(*earlier);
-    writes.push_back({image_records + untagged_name(*earlier), marathon::printed(*earlier)});
+    writes.push_back({image_records + untagged_name(*earlier), printed(*earlier)});
   }
   const auto written = scope.records.write(std::move(writes));
   if (!written) return written.error();
@@ -197,24 +197,24 @@ Result<ImagesByDigest> stored_images(const Scope& scope) {
   if (!all) return all.error();
   ImagesByDigest images;
   for (const hosting::Record& record : all->records) {
-    if (const auto image = marathon::parse_json(record.value))
-      images[text_at(*image, "digest")].push_back(*image);
+    if (const auto image = parse_json(record.value))
+      images[text_in(*image, "digest")].push_back(*image);
   }
   return images;
 }
 
 WallTime creation_of(const Json& image) {
-  const auto time = parse_utc_time(text_at(image, "created"));
+  const auto time = parse_utc_time(text_in(image, "created"));
   return time && *time >= WallTime()
              ? *time
-             : WallTime(std::chrono::milliseconds(number_at(image, "pulled")));
+             : WallTime(std::chrono::milliseconds(number_in(image, "pulled")));
 }
 
 std::vector<std::vector<Json>> newest_images_first(const ImagesByDigest& images) {
   // Reproducible builds all have one time, so the time of arrival decides among them.
   std::multimap<std::pair<WallTime, std::int64_t>, const std::vector<Json>*, std::greater<>> by_age;
   for (const auto& [digest, names] : images)
-    by_age.emplace(std::pair(creation_of(names.back()), number_at(names.back(), "pulled")), &names);
+    by_age.emplace(std::pair(creation_of(names.back()), number_in(names.back(), "pulled")), &names);
   std::vector<std::vector<Json>> sorted;
   sorted.reserve(images.size());
   for (const auto& [age, names] : by_age) sorted.push_back(*names);
@@ -223,33 +223,33 @@ std::vector<std::vector<Json>> newest_images_first(const ImagesByDigest& images)
 
 Json image_summary(const std::vector<Json>& names) {
   const Json& image = names.back();
-  const std::string digest = text_at(image, "digest");
+  const std::string digest = text_in(image, "digest");
   Json tags = Json::array();
   for (const Json& one : names) {
-    if (text_at(one, "name").find('@') == std::string::npos) tags.push_back(text_at(one, "name"));
+    if (text_in(one, "name").find('@') == std::string::npos) tags.push_back(text_in(one, "name"));
   }
   return {
       {"Id", digest},
-      {"ParentId", text_at(json_at(image, "origin"), "Parent")},
+      {"ParentId", text_in(field_in(image, "origin"), "Parent")},
       {"RepoTags", tags},
-      {"RepoDigests", is_native_image(text_at(image, "source"))
+      {"RepoDigests", is_native_image(text_in(image, "source"))
                           ? Json::array()
-                          : Json::array({repository_of(text_at(image, "source")) + "@" + digest})},
+                          : Json::array({repository_of(text_in(image, "source")) + "@" + digest})},
       {"Created", stamp_of(creation_of(image)) / 1000},
-      {"Size", number_at(image, "size")},
+      {"Size", number_in(image, "size")},
       {"SharedSize", -1},
       {"Containers", -1},
-      {"Labels", labels_at(json_at(image, "config"), "Labels")}};
+      {"Labels", map_in(field_in(image, "config"), "Labels")}};
 }
 
 std::string architecture_of(const Json& image) {
-  const std::string name = text_at(image, "architecture");
+  const std::string name = text_in(image, "architecture");
   return name.empty() ? engine_architecture : name;
 }
 
 Result<void> check_platform(const Query& query, const Json& image) {
   const std::string platform = query_text(query, "platform");
-  const auto parts = container::split_at(platform, '/');
+  const auto parts = split<std::string>(platform, "/");
   std::string wanted = parts[parts.front() == "linux" && parts.size() > 1 ? 1 : 0];
   if (wanted == "x86_64" || wanted == "aarch64") wanted = wanted == "x86_64" ? "amd64" : "arm64";
   if (platform.empty() || platform == "linux" || wanted == architecture_of(image)) return {};
@@ -281,7 +281,7 @@ Result<Json> find_image(const Scope& scope, const std::string& name) {
 
 Result<Json> find_held_image(const Scope& scope, const std::string& name) {
   auto image = read_record(scope, image_records + familiar_image_name(name));
-  if (image && json_at(*image, "held") != true) return Json();
+  if (image && field_in(*image, "held") != true) return Json();
   return image;
 }
 

@@ -20,7 +20,7 @@ Result<Json> find_image(const Scope&, const std::string& name);
 // Returns the record of an imported, loaded or committed image with this name, or null.
 Result<Json> find_held_image(const Scope&, const std::string& name);
 Result<Json> store_image(const Scope&, Json image, const std::string& name, const char* action);
-inline std::string untagged_name(const Json& image) { return "@" + text_at(image, "digest"); }
+inline std::string untagged_name(const Json& image) { return "@" + text_in(image, "digest"); }
 inline constexpr const char* image_records = "images/";
 
 using ImagesByDigest = std::map<std::string, std::vector<Json>>;  // Each name has a record.

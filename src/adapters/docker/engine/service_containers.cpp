@@ -20,42 +20,42 @@ void add_service_endpoints(const SwarmService& service, const Json& task_templat
   }
   if (container.networks.empty())
     container.networks.push_back({.id = sha256_hex("bridge"), .name = "bridge"});
-  for (const Json& port : json_at(json_at(service.object, "Endpoint"), "Ports")) {
-    const PublishedPort one{.port = static_cast<std::uint16_t>(number_at(port, "PublishedPort")),
-                            .target = static_cast<std::uint16_t>(number_at(port, "TargetPort")),
-                            .protocol = text_at(port, "Protocol")};
+  for (const Json& port : field_in(field_in(service.object, "Endpoint"), "Ports")) {
+    const PublishedPort one{.port = static_cast<std::uint16_t>(number_in(port, "PublishedPort")),
+                            .target = static_cast<std::uint16_t>(number_in(port, "TargetPort")),
+                            .protocol = text_in(port, "Protocol")};
     container.exposed.push_back(std::to_string(one.target) + "/" + one.protocol);
-    if (text_at(port, "PublishMode") == "host") container.ports.push_back(one);
+    if (text_in(port, "PublishMode") == "host") container.ports.push_back(one);
   }
 }
 
 Container container_of_service_task(const SwarmService& service, const TaskInfo& task,
                                     const std::vector<StoredObject>& networks) {
   const Json shown = swarm_task_json(service, task, nullptr);
-  const Json& spec = json_at(json_at(shown, "Spec"), "ContainerSpec");
+  const Json& spec = field_in(field_in(shown, "Spec"), "ContainerSpec");
   const std::string slot =
-      shown.contains("Slot") ? std::to_string(number_at(shown, "Slot")) : task.agent;
+      shown.contains("Slot") ? std::to_string(number_in(shown, "Slot")) : task.agent;
   Container container{.id = sha256_hex(task.id),
-                      .name = service.name + "." + slot + "." + text_at(shown, "ID"),
-                      .image = text_at(spec, "Image"),
-                      .command = texts_at(spec, "Command"),
-                      .labels = labels_at(spec, "Labels"),
+                      .name = service.name + "." + slot + "." + text_in(shown, "ID"),
+                      .image = text_in(spec, "Image"),
+                      .command = texts_in(spec, "Command"),
+                      .labels = map_in(spec, "Labels"),
                       .created = stamp_of(task.launched_at),
-                      .has_terminal = json_at(spec, "TTY") == true,
+                      .has_terminal = field_in(spec, "TTY") == true,
                       .phase = ContainerPhase::starting,
                       .service_job = task.job};
-  for (std::string& word : texts_at(spec, "Args")) container.command.push_back(std::move(word));
+  for (std::string& word : texts_in(spec, "Args")) container.command.push_back(std::move(word));
   container.labels.insert({{"com.docker.swarm.node.id", task.agent},
                            {"com.docker.swarm.service.id", service.id},
                            {"com.docker.swarm.service.name", service.name},
-                           {"com.docker.swarm.task.id", text_at(shown, "ID")},
+                           {"com.docker.swarm.task.id", text_in(shown, "ID")},
                            {"com.docker.swarm.task.name", container.name}});
   Findings findings;
   ObjectReader in(spec, "", findings);
   TaskSettings settings;
   read_mounts(in, "", settings);
   container.mounts = std::move(settings.volumes);
-  add_service_endpoints(service, json_at(shown, "Spec"), networks, container);
+  add_service_endpoints(service, field_in(shown, "Spec"), networks, container);
   follow_task(container, task);
   return container;
 }
@@ -94,10 +94,10 @@ Result<Json> service_container_config(const Scope& scope, const Container& conta
     return Error{Errc::not_found, "No such container: " + container.id};
   const auto version = service->specs.find(container.service_job);
   const Json& whole = version == service->specs.end() ? service->spec() : version->second;
-  const Json& spec = json_at(json_at(whole, "TaskTemplate"), "ContainerSpec");
-  Json body = {{"Env", texts_at(spec, "Env")},       {"Entrypoint", json_at(spec, "Command")},
-               {"Cmd", json_at(spec, "Args")},       {"User", text_at(spec, "User")},
-               {"WorkingDir", text_at(spec, "Dir")}, {"Hostname", text_at(spec, "Hostname")}};
+  const Json& spec = field_in(field_in(whole, "TaskTemplate"), "ContainerSpec");
+  Json body = {{"Env", texts_in(spec, "Env")},       {"Entrypoint", field_in(spec, "Command")},
+               {"Cmd", field_in(spec, "Args")},      {"User", text_in(spec, "User")},
+               {"WorkingDir", text_in(spec, "Dir")}, {"Hostname", text_in(spec, "Hostname")}};
   for (const std::string& port : container.exposed) body["ExposedPorts"][port] = Json::object();
   return Json{{"body", std::move(body)}};
 }

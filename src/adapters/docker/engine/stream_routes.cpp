@@ -157,8 +157,9 @@ void release_detached_cli(Request& request) {
 Result<Reply> attach_container(Request& request, const Container& found) {
   const auto stored = read_record(request, container_config_key(found.id));
   if (!stored) return stored.error();
-  const Json& config = json_at(*stored, "body");
-  const bool has_input = query_flag(request.query, "stdin") && json_at(config, "OpenStdin") == true;
+  const Json& config = field_in(*stored, "body");
+  const bool has_input =
+      query_flag(request.query, "stdin") && field_in(config, "OpenStdin") == true;
   if (auto allowed = request.exchange.require(has_input ? Right::exec : Right::output); !allowed)
     return allowed.error();
   const auto keys = DetachKeys::parse(query_text(request.query, "detachKeys"));
@@ -193,7 +194,7 @@ Result<Reply> attach_container(Request& request, const Container& found) {
     if (!container || container->tasks == before.tasks) return streamed_reply();
     container->tasks = {container->task()};
   }
-  const bool closes_input = json_at(config, "StdinOnce") == true && !found.has_terminal;
+  const bool closes_input = field_in(config, "StdinOnce") == true && !found.has_terminal;
   std::stop_source detached;
   const std::stop_callback on_stop(request.stop, [&] { detached.request_stop(); });
   const std::jthread input([&](const std::stop_token& stop) {
@@ -250,7 +251,7 @@ Result<Reply> wait_for_container(Request& request, const Container& found) {
   request.exchange.begin_stream({.content_type = "application/json"});
   const auto stored = read_record(request, container_config_key(found.id));
   const std::string policy =
-      stored ? text_at(json_at(json_at(json_at(*stored, "body"), "HostConfig"), "RestartPolicy"),
+      stored ? text_in(field_in(field_in(field_in(*stored, "body"), "HostConfig"), "RestartPolicy"),
                        "Name")
              : "";
   const bool restarts = !policy.empty() && policy != "no";

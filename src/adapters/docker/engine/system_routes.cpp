@@ -69,17 +69,17 @@ Result<Reply> get_engine_info(Request& request) {
 }
 
 bool is_wanted_event(const Json& event, const Filters& filters) {
-  const std::string action = text_at(event, "Action");
-  const std::string id = text_at(json_at(event, "Actor"), "ID");
-  Labels attributes = labels_at(json_at(event, "Actor"), "Attributes");
+  const std::string action = text_in(event, "Action");
+  const std::string id = text_in(field_in(event, "Actor"), "ID");
+  Labels attributes = map_in(field_in(event, "Actor"), "Attributes");
   if (!filters.match_labels(attributes)) return false;
   for (const char* type : {"container", "network", "volume", "service", "node", "secret", "config",
                            "daemon", "plugin"}) {
     if (!filters.is_prefix_of(type, id) && !filters.equals(type, attributes["name"])) return false;
   }
-  const std::string image = attributes[text_at(event, "Type") == "image" ? "name" : "image"];
-  return filters.equals("type", text_at(event, "Type")) &&
-         filters.equals("scope", text_at(event, "scope")) &&
+  const std::string image = attributes[text_in(event, "Type") == "image" ? "name" : "image"];
+  return filters.equals("type", text_in(event, "Type")) &&
+         filters.equals("scope", text_in(event, "scope")) &&
          (filters.equals("event", action) ||
           filters.equals("event", action.substr(0, action.find(':')))) &&
          (filters.equals("image", image) ||
@@ -124,12 +124,12 @@ Result<Reply> get_engine_events(Request& request) {
   if (!past) return past.error();
   request.exchange.begin_stream({.content_type = "application/json"});
   const auto send = [&](const std::string& text) {
-    const auto event = marathon::parse_json(text);
+    const auto event = parse_json(text);
     if (!event || !is_wanted_event(*event, *filters)) return;
-    const WallTime at{std::chrono::milliseconds(number_at(*event, "timeNano") / 1'000'000)};
+    const WallTime at{std::chrono::milliseconds(number_in(*event, "timeNano") / 1'000'000)};
     if (at < *since || end < at) return;
-    if (text_at(*event, "Action") == "die")
-      await_attached_output(request, text_at(json_at(*event, "Actor"), "ID"));
+    if (text_in(*event, "Action") == "die")
+      await_attached_output(request, text_in(field_in(*event, "Actor"), "ID"));
     request.exchange.write(text + "\n");
   };
   if (!query_text(request.query, "since").empty() || *until != WallTime()) {

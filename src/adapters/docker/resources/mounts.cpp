@@ -6,18 +6,19 @@
 #include <filesystem>
 #include <utility>
 
-#include "adapters/container/option_syntax.hpp"
+#include "adapters/container/container_options.hpp"
+#include "adapters/container/option_findings.hpp"
 #include "adapters/docker/resources/attachments.hpp"
-#include "adapters/marathon/option_findings.hpp"
 #include "api/model/colocation.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/task/docker_socket.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::docker {
 namespace {
 
-std::vector<std::string> mount_words(const std::string& text, char separator) {
-  return text.empty() ? std::vector<std::string>() : container::split_at(text, separator);
+std::vector<std::string> mount_words(const std::string& text, std::string_view separator) {
+  return text.empty() ? std::vector<std::string>() : split<std::string>(text, separator);
 }
 
 std::string clean_mount_path(const std::string& path) {
@@ -46,9 +47,7 @@ std::string read_tmpfs_options(ObjectReader& parent) {
   }
   in.each("Options", [&](const Json& option, const std::string&) {
     char separator = ',';
-    for (const Json& word : option)
-      text += std::exchange(separator, '=') +
-              (word.is_string() ? word.get<std::string>() : marathon::printed(word));
+    for (const Json& word : option) text += std::exchange(separator, '=') + plain_text(word);
   });
   in.finish();
   return text;
@@ -89,17 +88,16 @@ class MountReader {
 
  private:
   void read_bind(const std::string& text, const std::string& place) {
-    std::vector<std::string> parts = mount_words(text, ':');
+    std::vector<std::string> parts = mount_words(text, ":");
     if (parts.size() == 1) parts.insert(parts.begin(), "");
     if (parts.size() == 2) parts.emplace_back();
     if (parts.size() != 3)
       return findings_.push_back({place, "has '" + text + "'; write [SOURCE:]TARGET[:ro]"});
     VolumeMount mount{.target = clean_mount_path(parts[1])};
-    for (const std::string& option : mount_words(parts[2], ',')) {
+    for (const std::string& option : mount_words(parts[2], ",")) {
       if (option == "ro") mount.read_only = true;
-      if (marathon::has_word("ro rw z Z private rprivate cached delegated consistent", option))
-        continue;
-      const bool is_known = marathon::has_word("nocopy shared rshared slave rslave", option);
+      if (has_word("ro rw z Z private rprivate cached delegated consistent", option)) continue;
+      const bool is_known = has_word("nocopy shared rshared slave rslave", option);
       findings_.push_back(
           {place, "has the option " + option + ", which is not supported", !is_known});
     }
@@ -148,8 +146,8 @@ class MountReader {
     tmpfs.target = clean_mount_path(tmpfs.target);
     TaskSettings converted;
     Labels environment;
-    marathon::report_losses(container::apply_options({.tmpfs = {tmpfs}}, converted, environment),
-                            marathon::LossAudience::api, in, {{container::Option::tmpfs, field}});
+    container::report_losses(container::apply_options({.tmpfs = {tmpfs}}, converted, environment),
+                             container::LossAudience::api, in, {{container::Option::tmpfs, field}});
     for (VolumeMount& mount : converted.volumes) add(std::move(mount), in.place_of(field));
   }
 
@@ -207,14 +205,14 @@ void add_inherited_mount(const std::string& owner_id, const VolumeMount& mount,
 }
 
 Result<void> apply_volume_driver(const Json& volume, VolumeMount& mount) {
-  const std::string driver = text_at(volume, "Driver");
+  const std::string driver = text_in(volume, "Driver");
   if (driver != "local")
     return Error{Errc::not_found,
                  "the volume driver " + driver +
                      " is not supported; use local, or a CSI volume in a job file"};
-  Labels options = labels_at(volume, "Options");
+  Labels options = map_in(volume, "Options");
   if (options.empty()) return {};
-  const std::vector<std::string> flags = mount_words(options["o"], ',');
+  const std::vector<std::string> flags = mount_words(options["o"], ",");
   if (std::ranges::count(flags, "bind") == 0 || !options["device"].starts_with('/'))
     return Error{Errc::invalid_argument,
                  "the only supported volume options are o=bind with device=PATH"};

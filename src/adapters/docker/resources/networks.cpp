@@ -1,4 +1,5 @@
 // The routes below /networks.
+#include <fmt/ranges.h>
 #include <algorithm>
 #include <utility>
 
@@ -15,9 +16,7 @@ namespace {
 constexpr const char* binding_option = "com.docker.network.bridge.host_binding_ipv4";
 constexpr const char* icc_option = "com.docker.network.bridge.enable_icc";
 
-bool is_true_option(const std::string& value) {
-  return marathon::has_word("1 t true", lower_case(value));
-}
+bool is_true_option(const std::string& value) { return has_word("1 t true", lower_case(value)); }
 
 // Docker ignores options that it does not know, and the remaining ones only name or tune devices.
 void check_network_options(ObjectReader& in) {
@@ -103,9 +102,9 @@ Result<Reply> get_networks(Request& request) {
                      }) &&
         filters->any("id",
                      [&](const std::string& part) { return one.id.find(part) != part.npos; }) &&
-        filters->match_labels(labels_at(one.json, "Labels")) &&
-        filters->equals("driver", text_at(one.json, "Driver")) &&
-        filters->equals("scope", text_at(one.json, "Scope")) &&
+        filters->match_labels(map_in(one.json, "Labels")) &&
+        filters->equals("driver", text_in(one.json, "Driver")) &&
+        filters->equals("scope", text_in(one.json, "Scope")) &&
         filters->equals("type", one.revision == 0 ? "builtin" : "custom"))
       list.push_back(one.json);
   }
@@ -116,7 +115,7 @@ Result<Reply> inspect_network(Request& request) {
   auto network = select_network(request, request.name);
   if (!network) return network.error();
   if (const std::string scope = query_text(request.query, "scope");
-      !scope.empty() && scope != text_at(network->json, "Scope"))
+      !scope.empty() && scope != text_in(network->json, "Scope"))
     return Error{Errc::not_found, "network " + request.name + " not found"};
   const auto containers = list_containers(request);
   if (!containers) return containers.error();
@@ -139,7 +138,7 @@ Result<Reply> create_network(Request& request) {
   ObjectReader in(request.body, "", findings);
   const std::string name = in.text("Name");
   const std::string driver = in.text("Driver").empty() ? "bridge" : in.text("Driver");
-  if (marathon::has_word("bridge host none default", name))
+  if (has_word("bridge host none default", name))
     return Error{Errc::permission, name + " is a pre-defined network and cannot be created"};
   if (driver != "bridge" && driver != "overlay")
     in.fatal("Driver", "is " + driver + "; write bridge or overlay");
@@ -167,8 +166,7 @@ Result<Reply> create_network(Request& request) {
   const auto warnings = warnings_of(request.body, findings);
   if (!warnings) return warnings.error();
   if (const auto stored = store_object(request, network); !stored) return stored.error();
-  std::string warning;
-  for (const std::string& one : *warnings) warning += (warning.empty() ? "" : "; ") + one;
+  const std::string warning = fmt::to_string(fmt::join(*warnings, "; "));
   return json_reply({{"Id", network.id}, {"Warning", warning}}, 201);
 }
 
@@ -195,8 +193,8 @@ Result<Reply> prune_networks(Request& request) {
   if (!users) return users.error();
   Json deleted = Json::array();
   for (const StoredObject& one : *networks) {
-    if (!check_unused(users, one) || !filters->match_labels(labels_at(one.json, "Labels")) ||
-        text_at(one.json, "Created") > time_text(std::min(*until, wall_now())))
+    if (!check_unused(users, one) || !filters->match_labels(map_in(one.json, "Labels")) ||
+        text_in(one.json, "Created") > time_text(std::min(*until, wall_now())))
       continue;
     if (const auto erased = erase_object(request, one); !erased) return erased.error();
     deleted.push_back(one.name);
@@ -220,8 +218,8 @@ Result<std::vector<StoredObject>> list_networks(const Scope& scope) {
 Result<NetworkAttachment> find_network(const Scope& scope, const std::string& name) {
   const auto network = select_network(scope, name);
   if (!network) return network.error();
-  Labels options = labels_at(network->json, "Options");
-  const bool is_isolated = text_at(network->json, "Driver") == "bridge" &&
+  Labels options = map_in(network->json, "Options");
+  const bool is_isolated = text_in(network->json, "Driver") == "bridge" &&
                            options.contains(icc_option) && !is_true_option(options[icc_option]);
   if (auto possible = is_isolated ? check_isolation(scope, network->name) : Result<void>();
       !possible)
@@ -229,10 +227,10 @@ Result<NetworkAttachment> find_network(const Scope& scope, const std::string& na
   return NetworkAttachment{
       .id = network->id,
       .name = network->name,
-      .is_internal = json_at(network->json, "Internal") == true,
+      .is_internal = field_in(network->json, "Internal") == true,
       .is_isolated = is_isolated,
       .binding = options[binding_option],
-      .has_subnets = is_really_set(json_at(json_at(network->json, "IPAM"), "Config"))};
+      .has_subnets = is_really_set(field_in(field_in(network->json, "IPAM"), "Config"))};
 }
 
 Routes network_routes() {

@@ -21,17 +21,17 @@ Result<Labels> find_object_users(const Scope& scope) {
   for (const SwarmService& service : *services) {
     const auto add = [&](const std::string& kind, const Json& list, const char* field) {
       for (const Json& item : list)
-        users[kind + "/" + text_at(item, field)] = "service " + service.name;
+        users[kind + "/" + text_in(item, field)] = "service " + service.name;
     };
     // An update may still return to the previous spec.
     const bool is_updating = !has_ended(service.native.deployment->state);
     for (const char* member : {"Spec", is_updating ? "PreviousSpec" : "Spec"}) {
-      const Json& task = json_at(json_at(service.object, member), "TaskTemplate");
-      const Json& container = json_at(task, "ContainerSpec");
-      add("network", json_at(task, "Networks"), "Target");
-      add("volume", json_at(container, "Mounts"), "Source");
-      add("secret", json_at(container, "Secrets"), "SecretID");
-      add("config", json_at(container, "Configs"), "ConfigID");
+      const Json& task = field_in(field_in(service.object, member), "TaskTemplate");
+      const Json& container = field_in(task, "ContainerSpec");
+      add("network", field_in(task, "Networks"), "Target");
+      add("volume", field_in(container, "Mounts"), "Source");
+      add("secret", field_in(container, "Secrets"), "SecretID");
+      add("config", field_in(container, "Configs"), "ConfigID");
     }
   }
   return users;

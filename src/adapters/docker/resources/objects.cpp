@@ -8,10 +8,10 @@ std::string object_key(const std::string& kind, const std::string& name) {
 }
 
 Result<StoredObject> decode_object(const std::string& kind, const hosting::Record& record) {
-  auto json = marathon::parse_json(record.value);
+  auto json = parse_json(record.value);
   if (!json || !json->is_object())
     return Error{Errc::corrupt, "the record " + record.key + " is damaged"};
-  const std::string id = text_at(*json, kind == "volume"    ? "Name"
+  const std::string id = text_in(*json, kind == "volume"    ? "Name"
                                         : kind == "network" ? "Id"
                                                             : "ID");
   return StoredObject{kind, id, record.key.substr(object_key(kind, "").size()), *std::move(json),
@@ -47,7 +47,7 @@ Result<void> store_object(const Scope& scope, const StoredObject& object) {
                                              "; use [a-zA-Z0-9][a-zA-Z0-9_.-]*"};
   const bool is_new = object.revision == 0;
   const auto written = scope.records.write(
-      {{object_key(object.kind, object.name), marathon::printed(object.json), object.revision},
+      {{object_key(object.kind, object.name), printed(object.json), object.revision},
        event_record(object.kind, is_new ? "create" : "update", object.id,
                     {{"name", object.name}})});
   if (written) return {};

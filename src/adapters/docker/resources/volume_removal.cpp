@@ -25,13 +25,13 @@ constexpr std::chrono::seconds volume_removal_time_max{50};  // docker-py gives 
 std::string other_owner_of(const VolumeInfo& copy, const StoredObject& volume, bool is_delegated) {
   if (!copy.service.empty()) return "belongs to the native service " + copy.service;
   if (!copy.driver.empty()) return "belongs to the plug-in " + copy.driver;
-  const bool is_older = time_text(copy.created_at) < text_at(volume.json, "CreatedAt");
+  const bool is_older = time_text(copy.created_at) < text_in(volume.json, "CreatedAt");
   if (!copy.snapshot_of.empty() && (is_older || is_delegated))
     return "is a snapshot of " + copy.snapshot_of;
   const std::string creator(unqualified_name(copy.creator));
   const bool is_own = is_anonymous_volume(volume) ||
                       TextPattern("docker-[0-9a-f]{12}-.*").matches(creator) ||
-                      json_at(json_at(volume.json, "Status"), "Service") == creator;
+                      field_in(field_in(volume.json, "Status"), "Service") == creator;
   if (is_own || !is_older || copy.created_at == WallTime()) return {};
   return "was created by " + (creator.empty() ? "another job" : copy.creator);
 }
@@ -122,12 +122,12 @@ Result<std::uint64_t> destroy_when_released(const Scope& scope, const StoredObje
 
 // The volume may have been replaced or mounted since the request.
 Result<std::uint64_t> destroy_as_requested(const Scope& scope, const Json& removal) {
-  const auto volume = object_named(scope, "volume", text_at(removal, "volume"));
+  const auto volume = object_named(scope, "volume", text_in(removal, "volume"));
   if (!volume && volume.error().code != Errc::not_found) return volume.error();
-  if (!volume || json_at(removal, "revision") != volume->revision) return std::uint64_t{0};
+  if (!volume || field_in(removal, "revision") != volume->revision) return std::uint64_t{0};
   if (const auto unused = check_unused(find_object_users(scope), *volume); !unused)
     return unused.error();
-  return destroy_volume(scope, *volume, json_at(removal, "force") == true, true);
+  return destroy_volume(scope, *volume, field_in(removal, "force") == true, true);
 }
 
 Result<std::uint64_t> await_removal(const Scope& scope, const StoredObject& volume) {
@@ -135,9 +135,9 @@ Result<std::uint64_t> await_removal(const Scope& scope, const StoredObject& volu
   do {
     const auto removal = read_record(scope, volume_removals + volume.name);
     if (!removal) return removal.error();
-    if (removal->contains("bytes")) return static_cast<std::uint64_t>(number_at(*removal, "bytes"));
+    if (removal->contains("bytes")) return static_cast<std::uint64_t>(number_in(*removal, "bytes"));
     if (removal->contains("error"))
-      return Error{static_cast<Errc>(number_at(*removal, "code")), text_at(*removal, "error")};
+      return Error{static_cast<Errc>(number_in(*removal, "code")), text_in(*removal, "error")};
   } while (wall_now() < deadline && pause_for(scope, std::chrono::milliseconds(100)));
   return Error{Errc::timed_out,
                "the leader has not deleted volume " + volume.name + " yet; try again"};
@@ -164,8 +164,7 @@ Result<DestroyedVolumes> destroy_volumes(const Scope& scope,
                             {"revision", volume.revision},
                             {"force", is_forced},
                             {"changed", stamp_of(wall_now())}};
-      const auto stored =
-          scope.records.put(volume_removals + volume.name, marathon::printed(removal));
+      const auto stored = scope.records.put(volume_removals + volume.name, printed(removal));
       if (!stored) return stored.error();
     }
   }
@@ -190,9 +189,9 @@ void clean_up_volumes(const Scope& scope) {
   if (!all) return;
   const WallTime now = wall_now();
   for (const hosting::Record& record : all->records) {
-    auto removal = marathon::parse_json(record.value);
+    auto removal = parse_json(record.value);
     if (!removal) continue;
-    const WallTime since = time_of(static_cast<std::uint64_t>(number_at(*removal, "changed")));
+    const WallTime since = time_of(static_cast<std::uint64_t>(number_in(*removal, "changed")));
     // A request whose sender has given up must not delete data later.
     if (since + volume_removal_time_max < now) {
       static_cast<void>(scope.records.remove(record.key, record.revision));
@@ -204,7 +203,7 @@ void clean_up_volumes(const Scope& scope) {
                           : Json{{"code", static_cast<int>(bytes.error().code)},
                                  {"error", bytes.error().context}};
       result["changed"] = stamp_of(wall_now());
-      static_cast<void>(scope.records.put(record.key, marathon::printed(result), record.revision));
+      static_cast<void>(scope.records.put(record.key, printed(result), record.revision));
     }
   }
 }

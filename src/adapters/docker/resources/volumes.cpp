@@ -15,7 +15,7 @@ Result<StoredObject> ensure_volume(const Scope& scope, const std::string& name,
                                    const Json& definition) {
   auto known = object_named(scope, "volume", name);
   if (known || known.error().code != Errc::not_found) return known;
-  const std::string driver = text_at(definition, "Driver");
+  const std::string driver = text_in(definition, "Driver");
   StoredObject volume{.kind = "volume",
                       .id = name,
                       .name = name,
@@ -24,8 +24,8 @@ Result<StoredObject> ensure_volume(const Scope& scope, const std::string& name,
                                {"Mountpoint", ""},
                                {"CreatedAt", time_text(wall_now())},
                                {"Scope", "local"},
-                               {"Labels", labels_at(definition, "Labels")},
-                               {"Options", labels_at(definition, "DriverOpts")}}};
+                               {"Labels", map_in(definition, "Labels")},
+                               {"Options", map_in(definition, "DriverOpts")}}};
   if (definition.contains("Status")) volume.json["Status"] = definition["Status"];
   if (is_anonymous_volume(volume)) {
     volume.json["Labels"][anonymous_volume_label] = "";
@@ -51,7 +51,7 @@ Result<Reply> get_volumes(Request& request) {
                      [&](const std::string& part) {
                        return TextPattern(".*(" + part + ").*").matches(one.name);
                      }) &&
-        filters->equals("driver", "local") && filters->match_labels(labels_at(one.json, "Labels")))
+        filters->equals("driver", "local") && filters->match_labels(map_in(one.json, "Labels")))
       list.push_back(one.json);
   }
   return json_reply({{"Volumes", list}, {"Warnings", nullptr}});
@@ -103,8 +103,7 @@ Result<Reply> prune_volumes(Request& request) {
   std::vector<StoredObject> unused;
   for (const StoredObject& one : *volumes) {
     if (!includes_named && !is_anonymous_volume(one)) continue;
-    if (!check_unused(users, one) || !filters->match_labels(labels_at(one.json, "Labels")))
-      continue;
+    if (!check_unused(users, one) || !filters->match_labels(map_in(one.json, "Labels"))) continue;
     unused.push_back(one);
   }
   const auto destroyed = destroy_volumes(request, unused, false);
@@ -119,7 +118,7 @@ bool is_anonymous_name(const std::string& name) {
 }
 
 bool is_anonymous_volume(const StoredObject& volume) {
-  return json_at(json_at(volume.json, "Status"), "Anonymous") == true;
+  return field_in(field_in(volume.json, "Status"), "Anonymous") == true;
 }
 
 Result<void> create_mounted_volumes(const Scope& scope, TaskSettings& settings,
@@ -157,7 +156,7 @@ Result<void> remove_anonymous_volumes(const Scope& scope, const TaskSettings& se
     if (!is_anonymous_name(mount.source)) continue;
     const auto volume = object_named(scope, "volume", mount.source);
     // A master of an earlier version also releases named volumes.
-    if (!volume || json_at(json_at(volume->json, "Status"), "Anonymous") == false) continue;
+    if (!volume || field_in(field_in(volume->json, "Status"), "Anonymous") == false) continue;
     // As in Docker, a volume that cannot be deleted stays listed, and fails no removal.
     if (check_unused(users, *volume)) static_cast<void>(destroy_volumes(scope, {*volume}, false));
   }

@@ -8,9 +8,9 @@
 #include <sstream>
 #include <utility>
 
+#include "adapters/container/option_findings.hpp"
 #include "adapters/docker/swarm/service_conversion.hpp"
 #include "adapters/marathon/declared_routes.hpp"
-#include "adapters/marathon/option_findings.hpp"
 #include "base/task/docker_socket.hpp"
 #include "base/text/lower_case.hpp"
 #include "cluster/rules.hpp"
@@ -108,9 +108,9 @@ void read_service_options(ObjectReader& task, ObjectReader& in, StageSpec& stage
     if (entry.address == "host-gateway" && stage.settings.network.mode != NetworkMode::cluster)
       entry.address = "127.0.0.1";
   }
-  marathon::report_losses(
+  container::report_losses(
       container::apply_options(options, stage.settings, stage.command.environment),
-      marathon::LossAudience::api, task,
+      container::LossAudience::api, task,
       {{Option::health, "ContainerSpec/Healthcheck/Test"},
        {Option::cap_add, "ContainerSpec/CapabilityAdd"},
        {Option::cap_drop, "ContainerSpec/CapabilityDrop"},

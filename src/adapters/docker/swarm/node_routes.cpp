@@ -67,7 +67,7 @@ Result<Reply> get_nodes(Request& request) {
       Filters::parse(request.query, {"id", "label", "membership", "name", "node.label", "role"});
   if (!filters) return filters.error();
   const auto node_labels = Filters::parse(
-      {{"filters", marathon::printed({{"label", filters->values("node.label")}})}}, {"label"});
+      {{"filters", printed(Json{{"label", filters->values("node.label")}})}}, {"label"});
   if (!node_labels) return node_labels.error();
   const auto nodes = list_nodes(request);
   if (!nodes) return nodes.error();
@@ -117,7 +117,7 @@ Result<Reply> update_node(Request& request) {
   Findings findings;
   ObjectReader in(request.body, "", findings);
   const std::string availability = in.text("Availability", availability_of(node->agent));
-  if (!marathon::has_word("active pause drain", availability))
+  if (!has_word("active pause drain", availability))
     in.fatal("Availability", "must be active, pause or drain");
   const std::string role = in.text("Role", node_role_of(node->agent));
   if (role != "worker" && role != "manager") in.fatal("Role", "must be worker or manager");

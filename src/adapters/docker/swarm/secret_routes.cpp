@@ -42,7 +42,7 @@ Result<Reply> get_secrets(Request& request, const std::string& kind) {
   for (const StoredObject& one : *objects) {
     if (filters->is_prefix_of("id", one.id) && filters->is_prefix_of("name", one.name) &&
         filters->equals("names", one.name) &&
-        filters->match_labels(labels_at(json_at(one.json, "Spec"), "Labels")))
+        filters->match_labels(map_in(field_in(one.json, "Spec"), "Labels")))
       list.push_back(secret_json(one));
   }
   return json_reply(list);
@@ -57,7 +57,7 @@ Result<Reply> inspect_secret(Request& request, const std::string& kind) {
 Result<Reply> create_secret(Request& request, const std::string& kind) {
   auto spec = read_secret_spec(request.body);
   if (!spec) return spec.error();
-  const auto data = from_base64(text_at(*spec, "Data"));
+  const auto data = from_base64(text_in(*spec, "Data"));
   if (!data || data->empty())
     return Error{Errc::invalid_argument, "Data must be base64 text of at least one byte"};
   if (kind == "secret") spec->erase("Data");
@@ -69,7 +69,7 @@ Result<Reply> create_secret(Request& request, const std::string& kind) {
   const auto stored = store_object(
       request, {kind,
                 id,
-                text_at(*spec, "Name"),
+                text_in(*spec, "Name"),
                 {{"ID", id}, {"CreatedAt", now}, {"UpdatedAt", now}, {"Spec", *spec}}});
   if (stored) return json_reply({{"ID", id}}, 201);
   if (stored.error().outcome == Outcome::not_applied)
@@ -84,10 +84,10 @@ Result<Reply> update_secret(Request& request, const std::string& kind) {
     return current.error();
   const auto spec = read_secret_spec(request.body);
   if (!spec) return spec.error();
-  const std::string text = text_at(*spec, "Data");
+  const std::string text = text_in(*spec, "Data");
   const auto data = from_base64(text);
-  if (!data || text_at(*spec, "Name") != object->name ||
-      (kind == "config" && !text.empty() && text != text_at(object->json["Spec"], "Data")))
+  if (!data || text_in(*spec, "Name") != object->name ||
+      (kind == "config" && !text.empty() && text != text_in(object->json["Spec"], "Data")))
     return Error{Errc::invalid_argument, "only updates to Labels are allowed"};
   // `docker stack deploy` sends each secret again. Nobody may read the stored value to compare it,
   // and a checksum would let viewers guess it, so the value is replaced.
@@ -96,7 +96,7 @@ Result<Reply> update_secret(Request& request, const std::string& kind) {
         request.client.secret_api().set(native_secret_name(kind, object->id), Bytes(*data)).get();
     if (!set) return set.error();
   }
-  object->json["Spec"]["Labels"] = json_at(*spec, "Labels");
+  object->json["Spec"]["Labels"] = field_in(*spec, "Labels");
   object->json["UpdatedAt"] = time_text(wall_now());
   if (const auto stored = store_object(request, *object); !stored) return stored.error();
   return empty_reply(200);

@@ -1,5 +1,6 @@
 #include "adapters/docker/swarm/service_conversion.hpp"
 
+#include <fmt/ranges.h>
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
@@ -23,12 +24,10 @@ constexpr std::uint32_t unlimited_failures = 1'000'000;
 std::string read_choice(ObjectReader& in, const char* field,
                         std::initializer_list<const char*> words) {
   const std::string given = lower_case(in.text(field));
-  std::string known;
   for (const char* word : words) {
     if (given.empty() || given == word) return word;
-    known.append(known.empty() ? "" : ", ").append(word);
   }
-  in.fatal(field, "is " + given + "; write one of " + known);
+  in.fatal(field, fmt::format("is {}; write one of {}", given, fmt::join(words, ", ")));
   return *words.begin();
 }
 
@@ -192,7 +191,7 @@ class SwarmServiceReader {
     std::uint32_t weight = 64;  // Earlier preferences outweigh all later ones.
     in.each("Preferences", [&](const Json& item, const std::string& place) {
       const std::string attribute =
-          attribute_of_node_key(text_at(json_at(item, "Spread"), "SpreadDescriptor"));
+          attribute_of_node_key(text_in(field_in(item, "Spread"), "SpreadDescriptor"));
       if (attribute.empty())
         return findings_.push_back(
             {place, "is ignored, as in Swarm; write node.labels.NAME or engine.labels.NAME",

@@ -53,15 +53,15 @@ Result<Json> complete_service_spec(Json spec) {
   Json& task = spec["TaskTemplate"];
   set_if_null(task, "Runtime", "container");
   set_if_null(task, "ForceUpdate", 0);
-  if (json_at(task, "Networks").empty() && !json_at(spec, "Networks").empty())
+  if (field_in(task, "Networks").empty() && !field_in(spec, "Networks").empty())
     task["Networks"] = spec["Networks"];
-  if (json_at(spec, "Networks").empty() || spec["Networks"] != json_at(task, "Networks"))
+  if (field_in(spec, "Networks").empty() || spec["Networks"] != field_in(task, "Networks"))
     spec.erase("Networks");
   return spec;
 }
 
 std::string service_mode(const Json& spec) {
-  const Json& mode = json_at(spec, "Mode");
+  const Json& mode = field_in(spec, "Mode");
   return mode.is_object() && !mode.empty() ? mode.begin().key() : "Replicated";
 }
 

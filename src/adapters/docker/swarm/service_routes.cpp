@@ -51,11 +51,11 @@ Result<Labels> addresses_of_services(const Scope& scope, const std::vector<Insta
 Json service_json(const SwarmService& service, const Labels& addresses) {
   Json json = service.object;
   const auto address = addresses.find(service.native.name);
-  if (address == addresses.end() || !json_at(json, "Endpoint").is_object() ||
-      text_at(json_at(service.spec(), "EndpointSpec"), "Mode") == "dnsrr")
+  if (address == addresses.end() || !field_in(json, "Endpoint").is_object() ||
+      text_in(field_in(service.spec(), "EndpointSpec"), "Mode") == "dnsrr")
     return json;
   Json& all = json["Endpoint"]["VirtualIPs"] = Json::array();
-  for (const std::string& id : swarm_networks_of(service, json_at(service.spec(), "TaskTemplate")))
+  for (const std::string& id : swarm_networks_of(service, field_in(service.spec(), "TaskTemplate")))
     all.push_back({{"NetworkID", id}, {"Addr", address->second + "/32"}});
   return json;
 }
@@ -76,7 +76,7 @@ Result<Reply> get_services(Request& request) {
     if (mode.ends_with("job")) mode.insert(mode.size() - 3, 1, '-');
     if (!filters->is_prefix_of("id", service.id) || !filters->is_prefix_of("name", service.name) ||
         !filters->equals("mode", mode) || !filters->equals("runtime", "container") ||
-        !filters->match_labels(labels_at(service.spec(), "Labels")))
+        !filters->match_labels(map_in(service.spec(), "Labels")))
       continue;
     list.push_back(service_json(service, *addresses));
     if (!has_status) continue;
@@ -129,7 +129,7 @@ Result<Reply> apply_and_reply(Request& request, const SwarmService& before, Json
 Result<Reply> create_service(Request& request) {
   auto spec = complete_service_spec(request.body);
   if (!spec) return spec.error();
-  SwarmService service{.id = new_swarm_id(), .name = text_at(*spec, "Name")};
+  SwarmService service{.id = new_swarm_id(), .name = text_in(*spec, "Name")};
   if (service.name.empty()) (*spec)["Name"] = service.name = "service-" + service.id.substr(0, 8);
   if (const auto available = await_free_name(request, service.name); !available)
     return available.error();
@@ -148,9 +148,9 @@ Result<Reply> update_service(Request& request) {
     return Error{Errc::invalid_argument,
                  "service " + service->name + " does not have a previous spec"};
   auto spec =
-      complete_service_spec(is_rollback ? json_at(service->object, "PreviousSpec") : request.body);
+      complete_service_spec(is_rollback ? field_in(service->object, "PreviousSpec") : request.body);
   if (!spec) return spec.error();
-  if (text_at(*spec, "Name") != service->name)
+  if (text_in(*spec, "Name") != service->name)
     return Error{Errc::unsupported, "renaming services is not supported"};
   if (service_mode(*spec) != service_mode(service->spec()))
     return Error{Errc::unsupported, "service mode change is not allowed"};

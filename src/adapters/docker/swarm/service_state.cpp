@@ -15,9 +15,9 @@ namespace {
 Json swarm_note_of(const ServiceVersion& version) {
   const auto text = version.settings.notes.find(swarm_note);
   if (text == version.settings.notes.end()) return nullptr;
-  auto note = marathon::parse_json(text->second);
-  if (!note || text_at(*note, "ID").empty()) return nullptr;
-  auto spec = complete_service_spec(json_at(*note, "Spec"));
+  auto note = parse_json(text->second);
+  if (!note || text_in(*note, "ID").empty()) return nullptr;
+  auto spec = complete_service_spec(field_in(*note, "Spec"));
   if (!spec) return nullptr;
   (*note)["Spec"] = *std::move(spec);
   return *std::move(note);
@@ -97,7 +97,7 @@ std::optional<SwarmService> swarm_service_of(ServiceInfo native) {
     Json note = swarm_note_of(version);
     if (note.is_null()) continue;
     service.specs[version.job] = note["Spec"];
-    if (const auto own = number_at(note["Version"], "Index"); own > index && own < INT32_MAX) {
+    if (const auto own = number_in(note["Version"], "Index"); own > index && own < INT32_MAX) {
       index = own;
       latest = note["Native"];
     }
@@ -106,14 +106,14 @@ std::optional<SwarmService> swarm_service_of(ServiceInfo native) {
     object = std::move(note);
   }
   if (object.is_null()) return std::nullopt;
-  service.id = text_at(object, "ID");
+  service.id = text_in(object, "ID");
   object["Spec"]["Name"] = service.name;
   if (service.index() < index) {  // The leader has restored an earlier version.
     object.erase("PreviousSpec");
     ++index;
   }
   object["Version"] = {{"Index", index}};
-  const std::string batch = text_at(object["Native"], "Batch");
+  const std::string batch = text_in(object["Native"], "Batch");
   object.erase("Native");
   service.is_batch = !batch.empty();
   if (service.is_batch) {
@@ -121,11 +121,11 @@ std::optional<SwarmService> swarm_service_of(ServiceInfo native) {
   } else {
     if (service_mode(service.spec()) == "Replicated")
       object["Spec"]["Mode"]["Replicated"]["Replicas"] = native.instances;
-    const std::int64_t after = number_at(latest, "After");
+    const std::int64_t after = number_in(latest, "After");
     if ((after != 0 && after != deployment.to) ||
         (deployment.from != 0 && !has_ended(deployment.state)))
       object["UpdateStatus"] = update_status_of(
-          deployment, is_reverted(deployment) || json_at(latest, "IsRollback") == true);
+          deployment, is_reverted(deployment) || field_in(latest, "IsRollback") == true);
   }
   service.native = std::move(native);
   return service;
@@ -150,14 +150,14 @@ std::string swarm_task_id(const SwarmService& service, const std::string& native
 std::vector<std::string> swarm_networks_of(const SwarmService& service, const Json& task_template) {
   std::vector<std::string> ids;
   if (!swarm_ports_of(service, "ingress").empty()) ids.push_back(sha256_hex("ingress"));
-  for (const Json& use : json_at(task_template, "Networks")) ids.push_back(text_at(use, "Target"));
+  for (const Json& use : field_in(task_template, "Networks")) ids.push_back(text_in(use, "Target"));
   return ids;
 }
 
 Json swarm_ports_of(const SwarmService& service, const std::string& mode) {
   Json ports = Json::array();
-  for (const Json& port : json_at(json_at(service.object, "Endpoint"), "Ports")) {
-    if ((text_at(port, "PublishMode") == "host") == (mode == "host")) ports.push_back(port);
+  for (const Json& port : field_in(field_in(service.object, "Endpoint"), "Ports")) {
+    if ((text_in(port, "PublishMode") == "host") == (mode == "host")) ports.push_back(port);
   }
   return ports;
 }
@@ -183,7 +183,7 @@ Json swarm_task_json(const SwarmService& service, const TaskInfo& task,
                {"CreatedAt", time_text(task.launched_at)},
                {"UpdatedAt", time_text(task.updated_at)},
                {"Labels", Json::object()},
-               {"Spec", json_at(is_of_batch ? service.spec() : version->second, "TaskTemplate")},
+               {"Spec", field_in(is_of_batch ? service.spec() : version->second, "TaskTemplate")},
                {"ServiceID", service.id},
                {"Status", task_status_json(task, instance)},
                {"DesiredState", !is_wanted ? "shutdown"
@@ -191,7 +191,7 @@ Json swarm_task_json(const SwarmService& service, const TaskInfo& task,
                                            : "running"}};
   if (task.agent.empty()) {
     json["CreatedAt"] = json["UpdatedAt"] = json["Status"]["Timestamp"] =
-        text_at(service.object, "UpdatedAt");
+        text_in(service.object, "UpdatedAt");
   } else {
     json["NodeID"] = task.agent;
   }
@@ -201,7 +201,7 @@ Json swarm_task_json(const SwarmService& service, const TaskInfo& task,
   if (!mode.starts_with("Global")) json["Slot"] = task.index + (is_job ? 0 : 1);
   if (is_job) {
     json["JobIteration"] = task.job == service.job
-                               ? json_at(json_at(service.object, "JobStatus"), "JobIteration")
+                               ? field_in(field_in(service.object, "JobStatus"), "JobIteration")
                                : Json{{"Index", 0}};
   }
   return json;

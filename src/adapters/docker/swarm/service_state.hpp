@@ -33,8 +33,8 @@ struct SwarmService {
   std::string job{};                    // The id of the job whose tasks are up to date.
   std::map<std::string, Json> specs{};  // The spec of each job.
 
-  const Json& spec() const { return json_at(object, "Spec"); }
-  std::int64_t index() const { return number_at(json_at(object, "Version"), "Index"); }
+  const Json& spec() const { return field_in(object, "Spec"); }
+  std::int64_t index() const { return number_in(field_in(object, "Version"), "Index"); }
 };
 
 // Returns none for a service that this API has not created, or that is being removed.

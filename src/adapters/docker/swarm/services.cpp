@@ -21,18 +21,18 @@ constexpr Duration change_timeout = std::chrono::minutes(2);
 Result<std::vector<NetworkAttachment>> resolve_references(const Scope& scope, Json& task) {
   for (const auto& [kind, field] : Labels{{"secret", "Secret"}, {"config", "Config"}}) {
     const std::string list = field + "s";
-    for (const Json& use : json_at(json_at(task, "ContainerSpec"), list)) {
-      const auto object = object_named(scope, kind, text_at(use, field + "Name"));
+    for (const Json& use : field_in(field_in(task, "ContainerSpec"), list)) {
+      const auto object = object_named(scope, kind, text_in(use, field + "Name"));
       if (!object && object.error().code != Errc::not_found) return object.error();
-      if (!object || object->id != text_at(use, field + "ID"))
-        return Error{Errc::invalid_argument, kind + " not found: " + text_at(use, field + "Name")};
+      if (!object || object->id != text_in(use, field + "ID"))
+        return Error{Errc::invalid_argument, kind + " not found: " + text_in(use, field + "Name")};
     }
   }
   std::vector<NetworkAttachment> networks;
-  if (!json_at(task, "Networks").is_array()) return networks;
+  if (!field_in(task, "Networks").is_array()) return networks;
   for (Json& use : task["Networks"]) {
     if (!use.is_object()) break;  // The conversion reports it.
-    const auto network = find_network(scope, text_at(use, "Target"));
+    const auto network = find_network(scope, text_in(use, "Target"));
     if (!network) return network.error();
     use["Target"] = network->id;
     networks.push_back(*network);
@@ -54,7 +54,7 @@ Result<bool> has_ungrouped_volumes(const Scope& scope, const SwarmService& servi
 std::string volume_group_of(const Json& spec, const JobSpec& job, bool was_ungrouped) {
   const bool is_single = job.stages.front().instances <= 1 && !was_ungrouped;
   if (service_mode(spec).starts_with("Global")) return "";
-  std::string key = text_at(json_at(spec, "Labels"), "com.docker.stack.namespace");
+  std::string key = text_in(field_in(spec, "Labels"), "com.docker.stack.namespace");
   for (const PlacementRule& rule : job.stages.front().settings.placement) {
     if (rule.rule > PlacementOperator::unlike && is_single) continue;
     if (rule.rule > PlacementOperator::unlike) return "";  // Its tasks are meant to run apart.
@@ -64,7 +64,7 @@ std::string volume_group_of(const Json& spec, const JobSpec& job, bool was_ungro
 }
 
 Json endpoint_json(const Json& spec, const std::vector<PublishedPort>& published) {
-  Json endpoint = {{"Spec", json_at(spec, "EndpointSpec")}};
+  Json endpoint = {{"Spec", field_in(spec, "EndpointSpec")}};
   for (std::size_t i = 0; i < published.size(); ++i) {
     Json port = endpoint["Spec"]["Ports"][i];
     port["PublishedPort"] = published[i].port;
@@ -86,7 +86,7 @@ Json next_note(const SwarmService& before, const Json& spec, ServiceChange chang
   if (service_mode(spec).ends_with("Job"))
     note["JobStatus"] = {{"JobIteration", version}, {"LastExecution", now}};
   if (change == ServiceChange::creation) return note;
-  note["CreatedAt"] = text_at(before.object, "CreatedAt");
+  note["CreatedAt"] = text_in(before.object, "CreatedAt");
   note["PreviousSpec"] = before.spec();
   note["Native"] = {{"After", before.native.deployment->to},
                     {"IsRollback", change == ServiceChange::rollback}};
@@ -126,7 +126,7 @@ Result<Deployment> deploy_batch(const Client& client, JobSpec batch, Json note,
       .service_settings = {.pin_images = false}};
   // Each update runs a job again. Other batches continue while their tasks stay the same.
   const auto is_same = [&](const char* member) {
-    return json_at(note["Spec"], member) == json_at(before.spec(), member);
+    return field_in(note["Spec"], member) == field_in(before.spec(), member);
   };
   const bool continues = before.is_batch && !note.contains("JobStatus") &&
                          is_same("TaskTemplate") && is_same("Mode") && is_same("EndpointSpec");
@@ -136,7 +136,7 @@ Result<Deployment> deploy_batch(const Client& client, JobSpec batch, Json note,
   if (service_mode(note["Spec"]).starts_with("Global")) spread_over_agents(context.agents, batch);
   if (const auto valid = batch.normalized(); has_tasks && !valid) return valid.error();
   note["Native"]["Batch"] = batch.id.value();
-  holder.service_settings.notes[swarm_note] = marathon::printed(note);
+  holder.service_settings.notes[swarm_note] = printed(note);
   if (const auto stopped = continues ? Result<void>() : stop_batch(client, before); !stopped)
     return stopped.error();
   auto deployed = deploy_unless_changed(client, holder, before);
@@ -184,8 +184,7 @@ Result<std::vector<std::string>> apply_service(const Scope& scope, const SwarmSe
   if (spec.contains("Networks")) spec["Networks"] = spec["TaskTemplate"]["Networks"];
   const bool needs_agents =
       service_mode(spec).starts_with("Global") ||
-      marathon::printed(json_at(spec["TaskTemplate"], "Placement")).find("node.role") !=
-          std::string::npos;
+      printed(field_in(spec["TaskTemplate"], "Placement")).find("node.role") != std::string::npos;
   auto agents = needs_agents ? scope.client.agent_api().list().get() : std::vector<AgentInfo>();
   if (!agents) return agents.error();
   const ServiceContext context{before.id, change, *std::move(networks), *std::move(agents)};
@@ -199,7 +198,7 @@ Result<std::vector<std::string>> apply_service(const Scope& scope, const SwarmSe
   warn_about_limits(scope, job.stages.front(), converted->warnings);
   const auto held = find_held_image(scope, settings.image);
   if (!held) return held.error();
-  if (!held->is_null()) settings.image = text_at(*held, "source");
+  if (!held->is_null()) settings.image = text_in(*held, "source");
   for (auto& [name, volume] : converted->volumes) volume["Status"] = {{"Service", job.name}};
   const auto was_ungrouped =
       converted->volumes.empty() ? false : has_ungrouped_volumes(scope, before);
@@ -214,7 +213,7 @@ Result<std::vector<std::string>> apply_service(const Scope& scope, const SwarmSe
   const Client client =
       lasting_client(scope).with({.timeout = change_timeout});  // It outlasts the request.
   if (job.kind == JobKind::service) {
-    job.service_settings.notes[swarm_note] = marathon::printed(note);
+    job.service_settings.notes[swarm_note] = printed(note);
     if (const auto stopped = stop_batch(client, before); !stopped) return stopped.error();
   }
   auto deployed = job.kind == JobKind::service ? deploy_unless_changed(client, job, before)

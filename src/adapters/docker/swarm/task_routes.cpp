@@ -32,9 +32,9 @@ Json attachments_json(const std::vector<std::string>& ids, const std::string& ad
     const auto network = std::ranges::find(networks, id, &StoredObject::id);
     if (network == networks.end()) continue;
     const Json spec = {{"Name", network->name},
-                       {"Labels", json_at(network->json, "Labels")},
+                       {"Labels", field_in(network->json, "Labels")},
                        {"Scope", "swarm"},
-                       {"Ingress", json_at(network->json, "Ingress") == true}};
+                       {"Ingress", field_in(network->json, "Ingress") == true}};
     all.push_back(
         {{"Network", {{"ID", network->id}, {"Spec", spec}}}, {"Addresses", Json::array()}});
     if (!address.empty()) all.back()["Addresses"].push_back(address + "/32");
@@ -83,7 +83,7 @@ Result<std::vector<SwarmTask>> list_swarm_tasks(const Scope& scope,
     Json json = swarm_task_json(*service, native, instance_of[native.id]);
     const std::string slot =
         service->name + "." +
-        (json.contains("Slot") ? std::to_string(number_at(json, "Slot")) : native.agent);
+        (json.contains("Slot") ? std::to_string(number_in(json, "Slot")) : native.agent);
     if (!has_all_history && is_terminal(native.state) && ++ended[slot] > ended_tasks_per_slot)
       continue;
     // A task of an agent without root has no address of its own.
@@ -92,7 +92,7 @@ Result<std::vector<SwarmTask>> list_swarm_tasks(const Scope& scope,
         native.address.empty() && instance ? machine_address_of(*instance) : native.address;
     json["NetworksAttachments"] =
         attachments_json(swarm_networks_of(*service, json["Spec"]), address, *networks);
-    const std::string id = text_at(json, "ID");
+    const std::string id = text_in(json, "ID");
     tasks.push_back({id, slot + "." + id, &*service, std::move(native), std::move(json)});
   }
   return tasks;
@@ -112,7 +112,7 @@ Result<Reply> get_tasks(Request& request) {
   }
   std::erase_if(*services, [&](const SwarmService& one) {
     return (!wanted.empty() && std::ranges::count(wanted, one.id) == 0) ||
-           !filters->match_labels(labels_at(one.spec(), "Labels"));
+           !filters->match_labels(map_in(one.spec(), "Labels"));
   });
   auto tasks = list_swarm_tasks(request, *services, false);
   if (!tasks) return tasks.error();
@@ -125,7 +125,7 @@ Result<Reply> get_tasks(Request& request) {
     if (filters->is_prefix_of("id", task.id) && filters->is_prefix_of("name", task.name) &&
         (filters->equals("node", task.native.agent) ||
          filters->equals("node", task.native.hostname)) &&
-        filters->equals("desired-state", text_at(task.json, "DesiredState")) &&
+        filters->equals("desired-state", text_in(task.json, "DesiredState")) &&
         filters->equals("runtime", "container") &&
         (is_current || filters->values("_up-to-date").empty()))
       list.push_back(std::move(task.json));
@@ -148,7 +148,7 @@ class ServiceLogWriter {
       : request_(request),
         service_(service),
         out_(request,
-             json_at(json_at(json_at(service.spec(), "TaskTemplate"), "ContainerSpec"), "TTY") ==
+             field_in(field_in(field_in(service.spec(), "TaskTemplate"), "ContainerSpec"), "TTY") ==
                  true,
              false) {}
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "adapters/container/option_findings.hpp"
 #include "adapters/ecs/definition/conversion.hpp"
-#include "adapters/marathon/option_findings.hpp"
 
 namespace cluster::ecs {
 namespace {
@@ -34,7 +34,7 @@ void read_health_options(ContainerFields& defined, container::ContainerOptions& 
 }
 
 void read_linux_parameters(ContainerFields& defined, container::ContainerOptions& options) {
-  marathon::FieldReader<linux_fields> in(defined, "linuxParameters");
+  FieldReader<linux_fields> in(defined, "linuxParameters");
   ObjectReader capabilities(in, "capabilities");
   options.cap_add = capabilities.texts("add");
   options.cap_drop = capabilities.texts("drop");
@@ -124,18 +124,18 @@ void report_container_losses(const container::Losses& losses, const std::string&
   using container::Option;
   const Json no_fields = Json::object();
   ObjectReader in(no_fields, place, findings);
-  marathon::report_losses(losses, marathon::LossAudience::api, in,
-                          {{Option::health, "healthCheck/command"},
-                           {Option::privileged, "privileged"},
-                           {Option::cap_add, "linuxParameters/capabilities/add"},
-                           {Option::cap_drop, "linuxParameters/capabilities/drop"},
-                           {Option::security_options, "dockerSecurityOptions"},
-                           {Option::ulimits, "ulimits"},
-                           {Option::devices, "linuxParameters/devices"},
-                           {Option::tmpfs, "linuxParameters/tmpfs"},
-                           {Option::sysctls, "systemControls"},
-                           {Option::extra_hosts, "extraHosts"},
-                           {Option::log_driver, "logConfiguration/logDriver"}});
+  container::report_losses(losses, container::LossAudience::api, in,
+                           {{Option::health, "healthCheck/command"},
+                            {Option::privileged, "privileged"},
+                            {Option::cap_add, "linuxParameters/capabilities/add"},
+                            {Option::cap_drop, "linuxParameters/capabilities/drop"},
+                            {Option::security_options, "dockerSecurityOptions"},
+                            {Option::ulimits, "ulimits"},
+                            {Option::devices, "linuxParameters/devices"},
+                            {Option::tmpfs, "linuxParameters/tmpfs"},
+                            {Option::sysctls, "systemControls"},
+                            {Option::extra_hosts, "extraHosts"},
+                            {Option::log_driver, "logConfiguration/logDriver"}});
 }
 
 }  // namespace cluster::ecs

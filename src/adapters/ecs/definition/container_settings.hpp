@@ -22,7 +22,6 @@ struct ContainerSettings {
 ContainerSettings read_container_settings(ContainerFields&, const SharedSettings&);
 
 // `place` is that of the container's definition.
-void report_container_losses(const container::Losses&, const std::string& place,
-                             marathon::Findings&);
+void report_container_losses(const container::Losses&, const std::string& place, Findings&);
 
 }  // namespace cluster::ecs

@@ -12,7 +12,7 @@
 #include "adapters/ecs/definition/fields.hpp"
 #include "adapters/ecs/definition/placement.hpp"
 #include "adapters/ecs/definition/shared_settings.hpp"
-#include "adapters/marathon/field_reader.hpp"
+#include "adapters/json/field_reader.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/task/container_selection.hpp"
 #include "base/task/task_memory.hpp"
@@ -176,16 +176,16 @@ class DefinitionReader {
   }
 
   void check_volumes_from(const DefinedContainer& one) {
-    const std::string place = marathon::pointer(one.place, "volumesFrom");
+    const std::string place = pointer(one.place, "volumesFrom");
     const std::string advice =
         "; the VOLUMEs of an image cannot be shared, so copy their files to a volume of the task";
     for (const auto& [name, only_reads] : one.own.volumes_from) {
       const auto other = std::ranges::find(containers_, name, &DefinedContainer::name);
       if (other == containers_.end()) {
-        result_.objections.push_back(marathon::fatal_finding(place, "names no container"));
+        result_.objections.push_back(fatal_finding(place, "names no container"));
       } else if (other->own.mounts.empty()) {
-        result_.objections.push_back(marathon::fatal_finding(
-            place, "names " + name + ", which has no mountPoints" + advice));
+        result_.objections.push_back(
+            fatal_finding(place, "names " + name + ", which has no mountPoints" + advice));
       } else {
         result_.warnings.push_back({place, "gives only the mountPoints of " + name + advice});
       }
@@ -247,7 +247,7 @@ class DefinitionReader {
       if (!started.contains(one.name))
         reject(one, "dependsOn", "has a cycle or an unknown container");
       for (const auto& [name, condition] : one.depends_on) {
-        if (!marathon::has_word("START COMPLETE SUCCESS HEALTHY", condition))
+        if (!has_word("START COMPLETE SUCCESS HEALTHY", condition))
           reject(one, "dependsOn", "takes the conditions START, COMPLETE, SUCCESS and HEALTHY");
       }
     }
@@ -314,8 +314,7 @@ class DefinitionReader {
   }
 
   void reject(const DefinedContainer& one, std::string_view field, std::string what) {
-    in_.findings().push_back(
-        marathon::fatal_finding(marathon::pointer(one.place, field), std::move(what)));
+    in_.findings().push_back(fatal_finding(pointer(one.place, field), std::move(what)));
   }
 
   DefinitionFields in_;

@@ -6,14 +6,13 @@
 #include <string_view>
 #include <vector>
 
-#include "adapters/marathon/object_reader.hpp"
+#include "adapters/json/object_reader.hpp"
 #include "cluster/job_spec.hpp"
 
 namespace cluster::ecs {
 
-using marathon::Findings;
-using marathon::Json;
-using marathon::ObjectReader;
+using namespace json;
+using json::Finding;  // Not `cluster::Finding`.
 
 struct ConvertedDefinition {
   JobSpec job{};  // A batch of one task, named after the family.

@@ -3,12 +3,12 @@
 
 #include <array>
 
-#include "adapters/marathon/field_table.hpp"
+#include "adapters/json/field_table.hpp"
 
 namespace cluster::ecs {
 
-using marathon::FieldTable;
-using enum marathon::Support;
+using namespace json;
+using enum Support;
 
 inline constexpr FieldTable definition_fields{
     "task definition",

@@ -5,9 +5,10 @@
 #include <span>
 
 namespace cluster::ecs {
-namespace {
 
-using marathon::has_word;
+using namespace json;
+
+namespace {
 
 constexpr std::size_t expression_size_max = 2000;
 
@@ -91,9 +92,9 @@ Result<std::vector<PlacementRule>> parse_expression(std::string_view text) {
   }
 }
 
-void read_placement(marathon::ObjectReader& in, std::vector<PlacementRule>& rules) {
-  in.each("placementConstraints", [&](const marathon::Json& item, const std::string& at) {
-    marathon::ObjectReader constraint(item, at, in.findings());
+void read_placement(ObjectReader& in, std::vector<PlacementRule>& rules) {
+  in.each("placementConstraints", [&](const Json& item, const std::string& at) {
+    ObjectReader constraint(item, at, in.findings());
     const std::string type = constraint.text("type");
     if (type == "distinctInstance")
       return rules.push_back({.attribute = "agent", .rule = PlacementOperator::unique});
@@ -103,8 +104,8 @@ void read_placement(marathon::ObjectReader& in, std::vector<PlacementRule>& rule
     rules.insert(rules.end(), parsed->begin(), parsed->end());
   });
   std::uint32_t weight = 32;  // Each of up to five strategies outweighs all later ones.
-  in.each("placementStrategy", [&](const marathon::Json& item, const std::string& at) {
-    marathon::ObjectReader strategy(item, at, in.findings());
+  in.each("placementStrategy", [&](const Json& item, const std::string& at) {
+    ObjectReader strategy(item, at, in.findings());
     const std::string type = strategy.text("type");
     if (type == "random") return;
     if (type != "spread") return strategy.refuse("type", "is not supported: use spread or random");
@@ -115,7 +116,7 @@ void read_placement(marathon::ObjectReader& in, std::vector<PlacementRule>& rule
   });
 }
 
-void read_architecture(marathon::ObjectReader& platform, std::vector<PlacementRule>& rules) {
+void read_architecture(ObjectReader& platform, std::vector<PlacementRule>& rules) {
 #if defined(__aarch64__)
   constexpr std::string_view own = "ARM64";
   constexpr const char* other_names = "amd64|x86_64";

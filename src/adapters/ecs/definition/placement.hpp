@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "adapters/marathon/object_reader.hpp"
+#include "adapters/json/object_reader.hpp"
 #include "cluster/result.hpp"
 #include "cluster/task_settings.hpp"
 
@@ -15,13 +15,13 @@ namespace cluster::ecs {
 Result<std::vector<PlacementRule>> parse_expression(std::string_view);
 
 // Reads `placementConstraints` and `placementStrategy`.
-void read_placement(marathon::ObjectReader&, std::vector<PlacementRule>&);
+void read_placement(json::ObjectReader&, std::vector<PlacementRule>&);
 
 // Returns the text as a regular expression that matches only itself.
 std::string literal_pattern(std::string_view);
 
 // Reads `cpuArchitecture`. Agents without the attribute `arch` are taken to have that of this
 // program.
-void read_architecture(marathon::ObjectReader& platform, std::vector<PlacementRule>&);
+void read_architecture(json::ObjectReader& platform, std::vector<PlacementRule>&);
 
 }  // namespace cluster::ecs

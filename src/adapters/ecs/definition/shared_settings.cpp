@@ -45,7 +45,7 @@ SharedSettings::SharedSettings(DefinitionFields& in, StageSpec& stage)
 }
 
 void SharedSettings::read_volume(const Json& item, const std::string& place, Findings& findings) {
-  marathon::FieldReader<volume_fields> in(item, place, findings);
+  FieldReader<volume_fields> in(item, place, findings);
   const std::string name = in.text("name");
   if (!is_ecs_name(name))
     return in.fatal("name", "has 1 to 255 letters, digits, hyphens and underscores");
@@ -72,7 +72,7 @@ void SharedSettings::add(ContainerFields& in, Findings& objections) {
   NetworkSettings& network = settings_.network;
   const std::vector<PortMapping> of_others = network.ports;
   in.each("portMappings", [&](const Json& item, const std::string& at) {
-    marathon::FieldReader<port_fields> port(item, at, in.findings());
+    FieldReader<port_fields> port(item, at, in.findings());
     const auto inner = static_cast<std::uint16_t>(port.whole("containerPort", 0, UINT16_MAX));
     const auto outer = static_cast<std::uint16_t>(port.whole("hostPort", 0, UINT16_MAX));
     PortMapping mapping{
@@ -85,7 +85,7 @@ void SharedSettings::add(ContainerFields& in, Findings& objections) {
       return other.port == inner && other.protocol == mapping.protocol;
     });
     if (is_taken)
-      objections.push_back(marathon::fatal_finding(
+      objections.push_back(fatal_finding(
           port.place_of("containerPort"),
           "is also that of another container, and they share one network; change one"));
     add_once(network.ports, mapping);

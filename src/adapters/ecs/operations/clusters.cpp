@@ -55,10 +55,9 @@ Result<Json> create_cluster(const Call& call) {
   if (auto valid = call.validate(); !valid) return valid.error();
   auto cluster = describe_cluster(call, name);
   if (!cluster) {
-    const auto created =
-        call.client.project_api()
-            .create(label_of(name), {.notes = {{ecs_note, marathon::printed(note)}}})
-            .get();
+    const auto created = call.client.project_api()
+                             .create(label_of(name), {.notes = {{ecs_note, printed(note)}}})
+                             .get();
     cluster = describe_cluster(call, name);
     if (!cluster) return created ? cluster.error() : created.error();
   }
@@ -102,8 +101,9 @@ Result<Json> delete_cluster(const Call& call) {
 }
 
 Result<Json> describe_clusters(const Call& call) {
-  const auto names = field(call.request, "clusters").empty() ? std::vector<std::string>{"default"}
-                                                             : call.names("clusters", 100);
+  const auto names = field_in(call.request, "clusters").empty()
+                         ? std::vector<std::string>{"default"}
+                         : call.names("clusters", 100);
   const bool has_tags = call.includes_tags();
   if (auto valid = call.validate(); !valid) return valid.error();
   Json response = {{"clusters", Json::array()}, {"failures", Json::array()}};

@@ -8,6 +8,7 @@
 #include "adapters/ecs/launch.hpp"
 #include "adapters/ecs/operations.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::ecs {
@@ -55,7 +56,7 @@ Error unknown_definition() { return {Errc::not_found, "Unable to describe task d
 
 // Opens the account in an ARN, or the caller's for any other name.
 Result<std::shared_ptr<hosting::Records>> open_account(const Call& call, const std::string& name) {
-  const std::vector<std::string> arn = split(name, ":");
+  const std::vector<std::string> arn = split<std::string>(name, ":", EmptyFields::drop);
   if (arn.size() < 6) {
     const auto account = account_of_caller(call);
     if (!account) return account.error();
@@ -82,7 +83,7 @@ Result<std::map<std::string, Json>> own_definitions(const Call& call, const std:
   const auto found = (*records)->list("definition/" + prefix);
   if (!found) return found.error();
   for (const hosting::Record& record : found->records)
-    all[record.key] = pick(field(parse_object(record.value), "taskDefinition"),
+    all[record.key] = pick(field_in(parse_object(record.value), "taskDefinition"),
                            "family status taskDefinitionArn");
   return all;
 }
@@ -107,7 +108,8 @@ Result<Json> delete_definition(const Call& call, const std::string& name) {
 }  // namespace
 
 Result<StoredDefinition> find_definition(const Call& call, const std::string& name) {
-  const std::vector<std::string> parts = split(last_part(name), ":");
+  const std::vector<std::string> parts =
+      split<std::string>(last_part(name), ":", EmptyFields::drop);
   if (parts.empty() || parts.size() > 2 || !is_ecs_name(parts.front()))
     return invalid("taskDefinition is FAMILY, FAMILY:REVISION or an ARN");
   const auto records = open_account(call, name);
@@ -162,8 +164,8 @@ Result<Json> register_task_definition(const Call& call) {
   if (is_retry) return response;
   const Json next = {{"revision", revision}, {"invocation", call.invocation}};
   const auto written =
-      (*records)->write({{counter->key, marathon::printed(next), counter->revision},
-                         {definition_key(family, revision), marathon::printed(response), 0}});
+      (*records)->write({{counter->key, printed(next), counter->revision},
+                         {definition_key(family, revision), printed(response), 0}});
   if (!written) return written.error();
   return response;
 }

@@ -71,7 +71,7 @@ Result<Json> list_container_instances(const Call& call) {
       "ACTIVE DRAINING");
   std::map<std::string, Json> arns;
   for (const AgentInfo& agent : *agents) {
-    if (marathon::has_word(states, status_of(agent)))
+    if (has_word(states, status_of(agent)))
       arns[agent.id.value()] = cluster->arn("container-instance", agent.id.value());
   }
   return page(call.in, "containerInstanceArns", arns);

@@ -70,7 +70,7 @@ class TaskRun {
              "run/" + sha256_hex(token.empty() ? call_.invocation : token).substr(0, run_id_size));
     if (!found) return found.error();
     record_ = *std::move(found);
-    const std::string digest = sha256_hex(marathon::printed(call_.request));
+    const std::string digest = sha256_hex(printed(call_.request));
     record_.value.emplace("request", digest);
     if (record_.value["request"] == digest) return {};
     return fault("ConflictException", "this clientToken was used with other parameters");
@@ -118,7 +118,7 @@ class TaskRun {
     for (int choice = task.is_object() ? task.value("choice", 1) : 1;; ++choice) {
       Launch launch = unbound;
       bind_ports(launch, cluster_.project.name, std::to_string(choice) + id);
-      if (field(task, "choice") != choice) {
+      if (field_in(task, "choice") != choice) {
         task = launch.task;
         task["choice"] = choice;
         if (auto saved = save(*cluster_.records, record_, call_.now); !saved) return saved.error();
@@ -136,9 +136,9 @@ class TaskRun {
 
   Result<Json> response() const {
     Json body = {{"tasks", Json::array()}, {"failures", Json::array()}};
-    for (const Json& one : field(record_.value, "failures")) body["failures"].push_back(one);
+    for (const Json& one : field_in(record_.value, "failures")) body["failures"].push_back(one);
     int polls = 0;
-    for (const auto& entry : field(record_.value, "tasks").items()) {
+    for (const auto& entry : field_in(record_.value, "tasks").items()) {
       auto task = describe_task(cluster_, entry.key());
       // Clients expect the container instance in the response.
       while (task && !task->contains("containerInstanceArn") &&

@@ -2,6 +2,7 @@
 // step, and a rollback restores them.
 #include <fmt/format.h>
 
+#include <fmt/ranges.h>
 #include <algorithm>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "adapters/ecs/operations.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/task/task_ports.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/rules.hpp"
 #include "formats/ecs_records/ecs_records.hpp"
 
@@ -53,7 +55,7 @@ Result<Json> service_response(const EcsCluster& cluster, const std::string& name
 // Returns the service's record without what belongs to an earlier service of this name.
 Result<Stored> record_of_service(const EcsCluster& cluster, const Json& service) {
   auto record = load(*cluster.records, "service/" + text_in(service, "serviceName"));
-  if (record && field(record->value, "createdAt") != field(service, "createdAt"))
+  if (record && field_in(record->value, "createdAt") != field_in(service, "createdAt"))
     record->value = pick(service, "createdAt");
   return record;
 }
@@ -64,7 +66,7 @@ Result<Json> events_of(const EcsCluster& cluster, const std::string& name, const
   if (!history) return history.error();
   Json events = Json::array();
   for (const RecordedEvent& event : history->events) {
-    if (field(service, "createdAt") > seconds_of(event.last_at)) continue;
+    if (field_in(service, "createdAt") > seconds_of(event.last_at)) continue;
     const std::string text =
         event.kind == "deployment_succeeded" ? "has reached a steady state." : event.message;
     const Json one = {{"id", event.id},
@@ -120,7 +122,7 @@ Result<void> deploy_parameters(const Call& call, const EcsCluster& cluster, Json
   if (arn != before && text_in(found->definition(), "status") != "ACTIVE")
     return invalid("TaskDefinition is inactive");
   // After a migration, the same ARN may name somebody else's definition.
-  const Json registered = field(found->definition(), "registeredAt");
+  const Json registered = field_in(found->definition(), "registeredAt");
   if (!call.request.contains("taskDefinition") && note.contains("registeredAt") &&
       note["registeredAt"] != registered)
     return invalid(arn + " is no longer the service's task definition; specify taskDefinition");
@@ -139,7 +141,7 @@ Result<void> deploy_parameters(const Call& call, const EcsCluster& cluster, Json
   note["task"] = launch.task;
   if (note.contains("forced"))
     launch.job.stages.front().command.environment["ECS_DEPLOYMENT"] = text_in(note, "forced");
-  launch.job.service_settings.notes[ecs_note] = marathon::printed(note);
+  launch.job.service_settings.notes[ecs_note] = printed(note);
   const auto deployed =
       cluster.client.service_api().deploy(launch.job, {.expected_revision = revision}).get();
   return deployed ? Result<void>() : deployed.error();
@@ -186,8 +188,8 @@ Result<Json> create_service(const Call& call) {
   Json note = {{"service", default_parameters(call.in.text("schedulingStrategy") == "DAEMON")},
                {"tags", json_of(read_tags(call.in))},
                {"createdAt", seconds_of(call.now)},
-               {"request", call.in.has("clientToken") ? sha256_hex(marathon::printed(call.request))
-                                                      : call.invocation}};
+               {"request",
+                call.in.has("clientToken") ? sha256_hex(printed(call.request)) : call.invocation}};
   if (auto valid = check_findings(call.in.findings()); !valid) return valid.error();
   if (!call.in.has("desiredCount") && call.in.text("schedulingStrategy") != "DAEMON")
     return invalid("DesiredCount is missing.");
@@ -282,13 +284,14 @@ Result<Json> list_services(const Call& call) {
     const Json json = service_json(*cluster, service);
     if ((type.empty() || type == text_in(json, "launchType")) &&
         (strategy.empty() || strategy == text_in(json, "schedulingStrategy")))
-      arns[service.name] = field(json, "serviceArn");
+      arns[service.name] = field_in(json, "serviceArn");
   }
   return page(call.in, "serviceArns", arns, {.size = 10});
 }
 
 Result<Json> list_service_deployments(const Call& call) {
-  const std::vector<std::string> path = split(call.in.text("service"), "/");
+  const std::vector<std::string> path =
+      split<std::string>(call.in.text("service"), "/", EmptyFields::drop);
   const auto cluster = open_cluster(call, call.in.text("cluster", path.size() == 3 ? path[1] : ""));
   if (!cluster) return cluster.error();
   const auto service = find_service(*cluster, path.empty() ? "" : path.back());
@@ -311,7 +314,7 @@ Result<Json> describe_service_deployments(const Call& call) {
   if (auto valid = call.validate(); !valid) return valid.error();
   Json response = {{"serviceDeployments", Json::array()}, {"failures", Json::array()}};
   for (const std::string& arn : arns) {
-    const std::vector<std::string> path = split(arn, "/");
+    const std::vector<std::string> path = split<std::string>(arn, "/", EmptyFields::drop);
     if (path.size() != 4) return invalid(arn + " is not the ARN of a service deployment");
     const auto cluster = open_cluster(call, path[1]);
     if (!cluster) return cluster.error();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "adapters/ecs/operations.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::ecs {
 namespace {
@@ -27,11 +28,10 @@ Tagged tagged_project(const Call& call, const ProjectInfo& project) {
   return {tags_in(note_in(project.notes)), [&call, project](const Json& list) {
             Json note = note_in(project.notes);
             note["tags"] = list;
-            const auto done =
-                call.client.project_api()
-                    .change(project.name, {.notes = {{ecs_note, marathon::printed(note)}}},
-                            {.expected_revision = project.revision})
-                    .get();
+            const auto done = call.client.project_api()
+                                  .change(project.name, {.notes = {{ecs_note, printed(note)}}},
+                                          {.expected_revision = project.revision})
+                                  .get();
             return done ? Result<void>() : done.error();
           }};
 }
@@ -42,7 +42,7 @@ Result<Tagged> find_tagged(const Call& call) {
                                                      {"container-instance", describe_instance}};
   const std::string arn = call.in.text("resourceArn");
   if (auto valid = call.validate(); !valid) return valid.error();
-  const std::vector<std::string> path = split(arn, "/");
+  const std::vector<std::string> path = split<std::string>(arn, "/", EmptyFields::drop);
   const std::string kind = path.size() < 2 ? "" : path.front().substr(path.front().rfind(':') + 1);
   if (kind == "task-definition") {
     const auto found = find_definition(call, arn);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "adapters/ecs/operations.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/rules.hpp"
 
 namespace cluster::ecs {
@@ -22,7 +23,7 @@ bool is_standalone(const std::string& id) { return id.find('.') == id.npos; }
 Result<FoundTask> find_standalone_task(const EcsCluster& cluster, const std::string& id) {
   const auto run = load(*cluster.records, "run/" + id.substr(0, run_id_size));
   if (!run) return run.error();
-  FoundTask task{.fixed = object_in(field(run->value, "tasks"), id)};
+  FoundTask task{.fixed = object_in(field_in(run->value, "tasks"), id)};
   if (task.fixed.empty()) return unknown_task();
   const auto job = cluster.client.job_api().get(job_of_task(id)).get();
   if (!job) return job.error();
@@ -66,7 +67,7 @@ Result<std::set<std::string>> retired_tasks(const EcsCluster& cluster, const std
 }
 
 Result<FoundTask> find_service_task(const EcsCluster& cluster, const std::string& id) {
-  if (split(id, ".").size() != 5) return unknown_task();
+  if (split<std::string>(id, ".", EmptyFields::drop).size() != 5) return unknown_task();
   const auto task = cluster.client.task_api().get(id).get();
   if (!task) return task.error();
   const std::string name = id.substr(0, id.find('.'));
@@ -80,7 +81,7 @@ Result<FoundTask> find_service_task(const EcsCluster& cluster, const std::string
   }
   const auto deleted = load(*cluster.records, "service/" + name);
   if (!deleted) return deleted.error();
-  const Json fixed = object_in(field(deleted->value, "versions"), task->info.job);
+  const Json fixed = object_in(field_in(deleted->value, "versions"), task->info.job);
   if (fixed.empty()) return unknown_task();
   return FoundTask{*task, fixed};
 }
@@ -93,12 +94,12 @@ Result<std::map<std::string, Json>> tasks_by_job(const EcsCluster& cluster) {
     if (!found) return found.error();
     for (const hosting::Record& record : found->records) {
       const Json value = parse_object(record.value);
-      for (const auto& task : field(value, "tasks").items()) {
+      for (const auto& task : field_in(value, "tasks").items()) {
         Json& fixed = jobs[qualified_name(cluster.project.name, job_of_task(task.key()))] =
             task.value();
         fixed["id"] = task.key();
       }
-      for (const auto& version : field(value, "versions").items())
+      for (const auto& version : field_in(value, "versions").items())
         jobs[version.key()] = version.value();
     }
   }

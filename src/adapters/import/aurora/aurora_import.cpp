@@ -3,14 +3,15 @@
 #include <cmath>
 #include <utility>
 
+#include "adapters/container/option_findings.hpp"
 #include "adapters/container/option_syntax.hpp"
 #include "adapters/ecs/definition/placement.hpp"
 #include "adapters/import/aurora/aurora_fields.hpp"
 #include "adapters/import/aurora/thermos.hpp"
 #include "adapters/import/formats.hpp"
-#include "adapters/marathon/option_findings.hpp"
 #include "agentlib/container/plan.hpp"
 #include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/rules.hpp"
 #include "cluster/text.hpp"
 
@@ -203,7 +204,7 @@ class AuroraJobReader {
     settings_.keep_going = stage_.instances > 1;
     if (cron.empty()) return;
     // Aurora treats the deprecated RUN_OVERLAP as CANCEL_NEW.
-    if (!marathon::has_word("KILL_EXISTING CANCEL_NEW RUN_OVERLAP", policy))
+    if (!has_word("KILL_EXISTING CANCEL_NEW RUN_OVERLAP", policy))
       in_.fatal("cron_collision_policy", "is KILL_EXISTING or CANCEL_NEW");
     job_.schedule = {.times = cron,
                      .missed = MissedRuns::skip,
@@ -375,9 +376,9 @@ class AuroraJobReader {
     in.each("parameters", [&](const Json& item, const std::string& at) {
       read_parameter(ObjectReader(item, at, in.findings()), options);
     });
-    marathon::report_losses(apply_options(options, settings_, stage_.command.environment),
-                            marathon::LossAudience::importer, in.place_of("parameters"),
-                            in.findings());
+    container::report_losses(apply_options(options, settings_, stage_.command.environment),
+                             container::LossAudience::importer, in.place_of("parameters"),
+                             in.findings());
   }
 
   void read_parameter(ObjectReader in, container::ContainerOptions& options) {
@@ -386,14 +387,15 @@ class AuroraJobReader {
     const std::size_t mark = value.find(':');
     const std::string rest = value.substr(mark + 1);
     if (name == "volume" && value.starts_with('/') && mark != value.npos) {
-      const auto flags = container::split_at(rest.substr(rest.find(':') + 1), ',');
+      const auto flags = split<std::string>(rest.substr(rest.find(':') + 1), ",");
       settings_.volumes.push_back({.source = value.substr(0, mark),
                                    .target = rest.substr(0, rest.find(':')),
                                    .read_only = std::ranges::count(flags, "ro") > 0});
     } else if (const auto loss = read_run_parameter(name, value, options, settings_,
                                                     stage_.command.environment)) {
-      marathon::report_losses({{.severity = loss->severity, .what = loss->what}},
-                              marathon::LossAudience::importer, in.place_of("name"), in.findings());
+      container::report_losses({{.severity = loss->severity, .what = loss->what}},
+                               container::LossAudience::importer, in.place_of("name"),
+                               in.findings());
     }
   }
 

@@ -6,6 +6,7 @@
 #include "api/model/image_pins.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_memory.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::importing::compose {
@@ -25,7 +26,7 @@ struct Restarts {
 Restarts read_restarts(ServiceFields& in, FieldReader<deploy_fields>& deploy) {
   constexpr std::uint32_t limit_max = 1'000'000;
   FieldReader<restart_fields> policy(deploy, "restart_policy");
-  const std::vector<std::string> parts = split_at(in.text("restart"), ':');
+  const std::vector<std::string> parts = split<std::string>(in.text("restart"), ":");
   const auto count = parse_whole_number(parts.size() > 1 ? parts[1] : "0", 0, UINT32_MAX);
   const std::string word = policy.text("condition", parts.front());
   Restarts restarts{
@@ -56,8 +57,8 @@ bool has_ports(ServiceFields& in) {
 
 bool has_own_check(ServiceFields& in) {
   const Json* check = in.take("healthcheck");
-  if (check == nullptr || scalar_text(field_of(*check, "disable")) == "true") return false;
-  const Json& test = field_of(*check, "test");
+  if (check == nullptr || scalar_text(field_in(*check, "disable")) == "true") return false;
+  const Json& test = field_in(*check, "test");
   return !test.is_array() || test.empty() || test.front() != "NONE";
 }
 

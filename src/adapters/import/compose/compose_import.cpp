@@ -1,11 +1,11 @@
 // Converts a project of Docker Compose: each service becomes a job.
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "adapters/import/application_volumes.hpp"
 #include "adapters/import/compose/compose_parts.hpp"
 #include "base/task/docker_socket.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::importing {
@@ -14,11 +14,11 @@ namespace {
 
 // Returns `depends_on` with the dependencies that `links` and `volumes_from` imply.
 Json dependencies_of(const Json& service) {
-  Json all = field_of(service, "depends_on");
+  Json all = field_in(service, "depends_on");
   if (!all.is_object()) all = Json::object();
   for (const char* field : {"links", "volumes_from"}) {
-    for (const Json& item : field_of(service, field))
-      all.emplace(split_at(scalar_text(item), ':').front(), Json::object());
+    for (const Json& item : field_in(service, field))
+      all.emplace(split<std::string>(scalar_text(item), ":").front(), Json::object());
   }
   return all;
 }
@@ -27,7 +27,7 @@ class ProjectReader {
  public:
   ProjectReader(const Loader& files, const ImportRequest& request, bool is_application)
       : request_(request),
-        services_(field_of(files.model(), "services")),
+        services_(field_in(files.model(), "services")),
         project_{.files = files, .is_application = is_application} {}
 
   void read(Imported& result) {
@@ -42,7 +42,7 @@ class ProjectReader {
     for (Finding& finding : project_.findings) {
       if (!reported.emplace(finding.place, finding.what).second) continue;
       // Docker Compose rejects unknown fields too. Most are misspelled.
-      if (finding.what == marathon::unknown_field) finding.is_fatal = true;
+      if (finding.kind == FindingKind::unknown_field) finding.is_fatal = true;
       result.remarks.push_back(remark_of(project_.files.source_of(finding.place), finding));
     }
     for (auto& [name, job] : jobs_) result.jobs.push_back(std::move(job));
@@ -76,8 +76,8 @@ class ProjectReader {
   bool is_active(const Json& service) const {
     std::vector<std::string> active = request_.profiles;
     const std::string* variable = lookup_in(project_.files.variables())("COMPOSE_PROFILES");
-    if (active.empty() && variable != nullptr) active = split_at(*variable, ',');
-    const Json& profiles = field_of(service, "profiles");
+    if (active.empty() && variable != nullptr) active = split<std::string>(*variable, ",");
+    const Json& profiles = field_in(service, "profiles");
     for (const Json& profile : profiles) {
       for (const std::string& one : active) {
         if (one == "*" || without_spaces(one) == scalar_text(profile)) return true;
@@ -91,7 +91,7 @@ class ProjectReader {
       project_.findings.push_back({pointer(place, field), std::move(what)});
     };
     if (!job.is_active) {
-      tell("profiles", "has " + scalar_text(field_of(service, "profiles").front()) +
+      tell("profiles", "has " + scalar_text(field_in(service, "profiles").front()) +
                            ", which is not active; deploy its job file only if you want it");
     }
     if (job.build)
@@ -108,17 +108,17 @@ class ProjectReader {
     const Json dependencies = dependencies_of(service);
     for (const auto& [name, dependency] : dependencies.items()) {
       ServiceReferences& other = project_.references[name];
-      const Json& condition = field_of(dependency, "condition");
+      const Json& condition = field_in(dependency, "condition");
       (condition == "service_completed_successfully" ? other.must_complete : other.has_clients) =
           true;
       if (condition == "service_healthy") other.must_be_healthy = true;
     }
-    for (const auto& [variable, value] : field_of(service, "environment").items()) {
+    for (const auto& [variable, value] : field_in(service, "environment").items()) {
       if (variable.find("HOST") != std::string::npos)
         project_.references[scalar_text(value)].has_clients = true;
     }
     for (const char* field : {"environment", "command", "entrypoint"}) {
-      for (const Json& value : field_of(service, field)) collect_hosts(scalar_text(value));
+      for (const Json& value : field_in(service, field)) collect_hosts(scalar_text(value));
     }
   }
 
@@ -136,9 +136,8 @@ class ProjectReader {
         project_.references[word].replica = replica;
       }
       if (!services_.contains(word)) continue;
-      std::uint16_t port = 0;
-      if (text.substr(end).starts_with(':'))
-        std::from_chars(text.data() + end + 1, text.data() + text.size(), port);
+      std::string_view digits = text.substr(end).starts_with(':') ? text.substr(end + 1) : "";
+      const std::uint16_t port = take_number<std::uint16_t>(digits).value_or(0);
       ServiceReferences& other = project_.references[word];
       if (port != 0) other.ports.insert(port);
       if (port != 0 || text.substr(0, at).ends_with("//") || text.substr(0, at).ends_with('@'))
@@ -191,8 +190,8 @@ class ProjectReader {
     if (!has_inherited_.insert(service).second) return;
     ImportedJob& job = jobs_.at(service);
     std::vector<VolumeMount>& own = job.job.stages.front().settings.volumes;
-    for (const Json& item : field_of(services_[service], "volumes_from")) {
-      const std::vector<std::string> parts = split_at(scalar_text(item), ':');
+    for (const Json& item : field_in(services_[service], "volumes_from")) {
+      const std::vector<std::string> parts = split<std::string>(scalar_text(item), ":");
       const auto other = jobs_.find(parts.front());
       if (other == jobs_.end() || other->first == service) continue;
       inherit_volumes(other->first);
@@ -230,7 +229,7 @@ class ProjectReader {
 
 const Json* Project::definition(const std::string& kind, const std::string& name,
                                 const std::string& place) {
-  const Json& all = field_of(files.model(), kind);
+  const Json& all = field_in(files.model(), kind);
   if (all.contains(name)) return &all[name];
   findings.push_back(
       fatal_finding(place, "names " + name + ", which is missing in the top-level `" + kind + "`"));

@@ -5,6 +5,7 @@
 
 #include "adapters/import/compose/compose_merge.hpp"
 #include "adapters/import/compose/compose_parts.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::importing::compose {
@@ -29,7 +30,8 @@ Loader::Loader(const std::vector<const Source*>& files, const ImportRequest& req
     if (const std::string* list = lookup_in(variables())("COMPOSE_FILE");
         list != nullptr && !list->empty()) {
       all.clear();
-      for (const std::string& path : split_at(*list, ':')) all.push_back(open(path, first_, ""));
+      for (const std::string& path : split<std::string>(*list, ":"))
+        all.push_back(open(path, first_, ""));
     } else {
       all.push_back(find_override());
     }
@@ -79,7 +81,7 @@ void Loader::choose_name(const std::vector<const Source*>& files) {
   name_ = compose_project_name(directory().substr(directory().rfind('/') + 1));
   for (const Source* file : files) {
     std::set<std::string> unset;
-    const auto own = interpolate(scalar_text(field_of(file->document->value, "name")),
+    const auto own = interpolate(scalar_text(field_in(file->document->value, "name")),
                                  lookup_in(variables()), unset);
     if (own && !own->empty()) name_ = result_.application = compose_project_name(*own);
   }
@@ -167,13 +169,13 @@ Json Loader::load(const std::vector<const Source*>& files, const Scope& scope) {
   for (const Source* source : files) {
     const Json file = canonical(*source, scope);
     std::size_t index = 0;
-    for (const Json& entry : field_of(file, "include")) {
+    for (const Json& entry : field_in(file, "include")) {
       model = merged(std::move(model),
                      included(entry, pointer("/include", index++), *source, scope), Document(), "");
     }
     Json own = file;
     own.erase("include");
-    if (field_of(file, "services").is_object()) {
+    if (field_in(file, "services").is_object()) {
       for (const auto& service : own["services"].items()) {
         service.value() = extended(file, service.key(), *source, scope);
         service_variables_.emplace(service.key(), &scope.variables);
@@ -182,10 +184,10 @@ Json Loader::load(const std::vector<const Source*>& files, const Scope& scope) {
     model = merged(std::move(model), own, *source->document, "");
     merged_.push_back(source);
   }
-  if (!field_of(model, "services").is_object()) return model;
+  if (!field_in(model, "services").is_object()) return model;
   // The default comes last, so that it replaces no inherited context.
   for (Json& service : model["services"]) {
-    if (field_of(service, "build").is_object())
+    if (field_in(service, "build").is_object())
       service["build"].emplace("context", scope.directory);
   }
   return model;
@@ -193,7 +195,7 @@ Json Loader::load(const std::vector<const Source*>& files, const Scope& scope) {
 
 Json Loader::included(const Json& entry, const std::string& place, const Source& source,
                       const Scope& scope) {
-  const Json& paths = entry.is_string() ? entry : field_of(entry, "path");
+  const Json& paths = entry.is_string() ? entry : field_in(entry, "path");
   if (paths.empty() || scope.depth > reference_depth_max) {
     fail(source, place, paths.empty() ? "needs a path" : "is part of a cycle");
     return {};
@@ -206,7 +208,7 @@ Json Loader::included(const Json& entry, const std::string& place, const Source&
     files.push_back(open(path_of(path), source, place));
     if (files.back() == nullptr) return {};
   }
-  const Json& named = field_of(entry, "project_directory");
+  const Json& named = field_in(entry, "project_directory");
   const std::string folder =
       named.is_null() ? joined_path(path_of(paths.front()), "..") : path_of(named);
   std::vector<InputFile> env_files;
@@ -216,7 +218,7 @@ Json Loader::included(const Json& entry, const std::string& place, const Source&
     if (is_required || bytes.error().code == Errc::permission)
       fail(source, place, "needs " + bytes.error().context);
   };
-  for (const Json& path : field_of(entry, "env_file")) add(path_of(path), true);
+  for (const Json& path : field_in(entry, "env_file")) add(path_of(path), true);
   if (env_files.empty()) add(joined_path(folder, ".env"), false);
   Texts& values = scopes_.emplace_back(scope.variables);
   add_env_files(env_files, values);
@@ -225,13 +227,13 @@ Json Loader::included(const Json& entry, const std::string& place, const Source&
 
 Json Loader::extended(const Json& file, const std::string& service, const Source& source,
                       const Scope& scope) {
-  Json own = field_of(field_of(file, "services"), service);
-  const Json reference = field_of(own, "extends");
+  Json own = field_in(field_in(file, "services"), service);
+  const Json reference = field_in(own, "extends");
   if (reference.is_null()) return own;
   own.erase("extends");
   const std::string place = pointer("/services", service);
-  const std::string base = scalar_text(field_of(reference, "service"));
-  const std::string path = scalar_text(field_of(reference, "file"));
+  const std::string base = scalar_text(field_in(reference, "service"));
+  const std::string path = scalar_text(field_in(reference, "file"));
   Scope inner{.directory = scope.directory, .variables = scope.variables, .depth = scope.depth + 1};
   const Source* other = &source;
   Json other_file;
@@ -242,7 +244,7 @@ Json Loader::extended(const Json& file, const std::string& service, const Source
     other_file = canonical(*other, inner);
   }
   const Json& holder = path.empty() ? file : other_file;
-  const bool is_found = field_of(holder, "services").contains(base);
+  const bool is_found = field_in(holder, "services").contains(base);
   if (!is_found || scope.depth > reference_depth_max) {
     fail(source, place + "/extends",
          is_found ? "is part of a cycle"

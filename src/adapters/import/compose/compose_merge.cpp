@@ -1,5 +1,6 @@
 #include "adapters/import/compose/compose_merge.hpp"
 
+#include <fmt/ranges.h>
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -10,12 +11,13 @@
 #include <vector>
 
 #include "adapters/import/compose/compose_parts.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::importing::compose {
 namespace {
 
 Json* mutable_field(Json& object, const char* name) {
-  return field_of(object, name).is_null() ? nullptr : &object[name];
+  return field_in(object, name).is_null() ? nullptr : &object[name];
 }
 
 // Turns ["A=1", "B"] into {A: "1", B: `bare`}.
@@ -43,7 +45,7 @@ void rebase_path(Json* path, const std::string& directory) {
 // Expands "[SOURCE:]TARGET[:OPTIONS]".
 void expand_mount(Json& mount) {
   if (!mount.is_string()) return;
-  const std::vector<std::string> parts = split_at(scalar_text(mount), ':');
+  const std::vector<std::string> parts = split<std::string>(scalar_text(mount), ":");
   if (parts.size() > 3 ||
       std::ranges::any_of(parts, [](const std::string& one) { return one.empty(); }))
     return;
@@ -54,7 +56,7 @@ void expand_mount(Json& mount) {
     mount["type"] = "bind";
     mount["bind"] = {{"create_host_path", true}};
   }
-  if (parts.size() == 3 && std::ranges::count(split_at(parts[2], ','), "ro") > 0)
+  if (parts.size() == 3 && std::ranges::count(split<std::string>(parts[2], ","), "ro") > 0)
     mount["read_only"] = true;
 }
 
@@ -92,7 +94,7 @@ void canonicalize_service(Json& service, const std::string& directory) {
   if (Json* base = mutable_field(service, "extends")) expand_to_field(*base, "service");
   if (Json* build = mutable_field(service, "build")) canonicalize_build(*build, directory);
   const auto each = [&](const char* name, auto change) {
-    if (!field_of(service, name).is_array()) return;
+    if (!field_in(service, name).is_array()) return;
     for (Json& item : service[name]) change(item);
   };
   each("env_file", [&](Json& file) {
@@ -101,7 +103,7 @@ void canonicalize_service(Json& service, const std::string& directory) {
   });
   each("volumes", [&](Json& mount) {
     expand_mount(mount);
-    if (field_of(mount, "type") == "bind") rebase_path(mutable_field(mount, "source"), directory);
+    if (field_in(mount, "type") == "bind") rebase_path(mutable_field(mount, "source"), directory);
   });
   for (const char* name : {"secrets", "configs"})
     each(name, [](Json& use) { expand_to_field(use, "source"); });
@@ -109,10 +111,10 @@ void canonicalize_service(Json& service, const std::string& directory) {
 
 // An item replaces an earlier one with the same key.
 std::string merge_key(const Json& item) {
-  const Json& target = field_of(item, "target");
+  const Json& target = field_in(item, "target");
   const bool is_mount = target.is_string() && !item.contains("published");
   if (is_mount) return joined_path(".", scalar_text(target));
-  return item.contains("source") ? scalar_text(item["source"]) : marathon::printed(item);
+  return item.contains("source") ? scalar_text(item["source"]) : printed(item);
 }
 
 Json merged_lists(const Json& base, const Json& own) {
@@ -134,7 +136,7 @@ std::string joined_path(const std::string& directory, const std::string& path) {
   const std::string whole = path.starts_with('/') ? path : directory + "/" + path;
   const bool is_absolute = whole.starts_with('/');
   std::vector<std::string> steps;
-  for (std::string& step : split_at(whole, '/')) {
+  for (std::string& step : split<std::string>(whole, "/")) {
     if (step == ".." && !steps.empty() && steps.back() != "..") {
       steps.pop_back();
     } else if (!step.empty() && step != "." && (step != ".." || !is_absolute)) {
@@ -142,25 +144,17 @@ std::string joined_path(const std::string& directory, const std::string& path) {
     }
   }
   if (steps.empty()) return is_absolute ? "/" : ".";
-  std::string joined;
-  for (const std::string& step : steps) joined += "/" + step;
-  return is_absolute ? joined : joined.substr(1);
+  return fmt::format("{}{}", is_absolute ? "/" : "", fmt::join(steps, "/"));
 }
 
 bool is_remote_context(std::string_view text) {
   return text.find("://") != text.npos || text.starts_with("git@") || text.starts_with("service:");
 }
 
-const Json& field_of(const Json& object, std::string_view name) {
-  static const Json null;
-  const auto found = object.find(name);
-  return found == object.end() ? null : *found;
-}
-
 std::string scalar_text(const Json& value) {
   if (value.is_string()) return value.get<std::string>();
   if (value.is_null() || value.is_structured()) return {};
-  if (!value.is_number_float()) return marathon::printed(value);
+  if (!value.is_number_float()) return printed(value);
   const double number = value.get<double>();
   const bool is_fixed = number == 0 || (std::abs(number) >= 1e-4 && std::abs(number) < 1e6);
   std::array<char, 32> text{};

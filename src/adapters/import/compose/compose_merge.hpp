@@ -13,8 +13,6 @@ namespace cluster::importing::compose {
 std::string joined_path(const std::string& directory, const std::string& path);
 bool is_remote_context(std::string_view);  // True for the URL of a repository or an image.
 
-// Returns a field of an object, or null.
-const Json& field_of(const Json&, std::string_view name);
 // Returns a scalar as Docker Compose prints it. Other values give "".
 std::string scalar_text(const Json&);
 

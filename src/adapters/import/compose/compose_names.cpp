@@ -30,14 +30,14 @@ class AliasScopes {
     if (settings.mode != NetworkMode::cluster) return;
     Networks all;
     std::map<std::string, Networks> declared;
-    for (const auto& [network, use] : field_of(service, "networks").items()) {
+    for (const auto& [network, use] : field_in(service, "networks").items()) {
       all.insert(network);
-      for (const Json& alias : field_of(use, "aliases"))
+      for (const Json& alias : field_in(use, "aliases"))
         declared[lower_case(scalar_text(alias))].insert(network);
     }
     if (all.empty()) all.insert("default");
     for (const char* field : {"container_name", "hostname"})
-      declared.erase(lower_case(scalar_text(field_of(service, field))));
+      declared.erase(lower_case(scalar_text(field_in(service, field))));
     members_.emplace_back(&settings, all);
     const std::string own = lower_case(job.name);
     if (job.kind == JobKind::service) claims_[own].push_back({&settings, all, Source::service});
@@ -82,7 +82,7 @@ class AliasScopes {
         return false;
       // Other files of the project may have members, which would not join the segment.
       for (const std::string& network : only.networks) {
-        const Json& definition = field_of(definitions_, network);
+        const Json& definition = field_in(definitions_, network);
         if (is_external_object(definition) || definition.contains("name")) return false;
       }
     }
@@ -120,8 +120,8 @@ class AliasScopes {
 }  // namespace
 
 void scope_aliases(const Json& model, std::map<std::string, ImportedJob>& jobs) {
-  AliasScopes scopes(field_of(model, "networks"));
-  for (auto& [name, job] : jobs) scopes.add(field_of(field_of(model, "services"), name), job.job);
+  AliasScopes scopes(field_in(model, "networks"));
+  for (auto& [name, job] : jobs) scopes.add(field_in(field_in(model, "services"), name), job.job);
   scopes.apply();
 }
 

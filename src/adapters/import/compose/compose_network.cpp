@@ -6,6 +6,7 @@
 #include "adapters/import/compose/compose_parts.hpp"
 #include "adapters/marathon/declared_routes.hpp"
 #include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::importing::compose {
@@ -25,7 +26,7 @@ struct PortSpan {
 // Reads "80", "8000-8010", or "" for any port.
 std::optional<PortSpan> port_span_of(const std::string& text) {
   if (text.empty()) return PortSpan();
-  const std::vector<std::string> ends = split_at(text, '-');
+  const std::vector<std::string> ends = split<std::string>(text, "-");
   const auto first = parse_whole_number(ends.front(), 0, UINT16_MAX);
   const auto last = parse_whole_number(ends.back(), 0, UINT16_MAX);
   if (ends.size() > 2 || !first || !last || *last < *first) return std::nullopt;
@@ -40,7 +41,7 @@ std::string without_brackets(std::string address) {
 // Expands "[[ADDRESS:]PUBLISHED:]TARGET[/PROTOCOL]".
 Json long_port(const Json& item) {
   if (item.is_object()) return item;
-  const std::vector<std::string> parts = split_at(scalar_text(item), '/');
+  const std::vector<std::string> parts = split<std::string>(scalar_text(item), "/");
   Json port = {{"protocol", parts.size() > 1 ? parts.back() : "tcp"}};
   std::string rest = parts.front();
   for (const char* field : {"target", "published"}) {
@@ -55,7 +56,7 @@ Json long_port(const Json& item) {
 class ComposeNetworkReader {
  public:
   ComposeNetworkReader(const std::string& name, Project& project, ImportedJob& job)
-      : service_(field_of(field_of(project.files.model(), "services"), name)),
+      : service_(field_in(field_in(project.files.model(), "services"), name)),
         settings_(job.settings),
         references_(project.references[name]),
         project_(project),
@@ -90,9 +91,9 @@ class ComposeNetworkReader {
     extension.text("file_owner");  // It is read with the user.
     if (const Json* listed = extension.take("expose"))
       routes.read(*listed, extension.place_of("expose"));
-    if (routes.read_labels(field_of(service_, "labels"), in.place_of("labels")))
+    if (routes.read_labels(field_in(service_, "labels"), in.place_of("labels")))
       in.skip({"labels"});
-    routes.read_labels(field_of(field_of(service_, "deploy"), "labels"),
+    routes.read_labels(field_in(field_in(service_, "deploy"), "labels"),
                        pointer(in.place_of("deploy"), "labels"));
   }
 
@@ -140,8 +141,8 @@ class ComposeNetworkReader {
   }
 
   void read_links() {
-    for (const Json& link : field_of(service_, "links")) {
-      const std::vector<std::string> names = split_at(lower_case(scalar_text(link)), ':');
+    for (const Json& link : field_in(service_, "links")) {
+      const std::vector<std::string> names = split<std::string>(lower_case(scalar_text(link)), ":");
       const std::string& name = names.back();
       const std::string target = job_name(names.front());
       if (!name.empty() && name != "localhost" && name != target) network_.links[name] = target;
@@ -149,7 +150,7 @@ class ComposeNetworkReader {
   }
 
   void add_aliases(const std::set<std::string>& aliases) {
-    const bool is_headless = field_of(field_of(service_, "deploy"), "endpoint_mode") == "dnsrr";
+    const bool is_headless = field_in(field_in(service_, "deploy"), "endpoint_mode") == "dnsrr";
     if (is_headless) network_.aliases.push_back({.name = lower_case(job_.name), .headless = true});
     std::set<std::string> taken{"", "localhost", lower_case(job_.name)};
     for (const std::string& alias : aliases) {
@@ -160,7 +161,7 @@ class ComposeNetworkReader {
 
   bool is_internal(const std::string& name, const std::string& place) {
     const Json* found = name == "default"
-                            ? &field_of(field_of(project_.files.model(), "networks"), name)
+                            ? &field_in(field_in(project_.files.model(), "networks"), name)
                             : project_.definition("networks", name, place);
     if (found == nullptr) return false;
     FieldReader<network_fields> in(*found, pointer("/networks", name), project_.findings);

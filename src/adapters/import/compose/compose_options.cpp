@@ -1,8 +1,8 @@
 // Parses the fields of a service of Docker Compose that are options of its container.
 #include <utility>
 
+#include "adapters/container/option_findings.hpp"
 #include "adapters/import/compose/compose_parts.hpp"
-#include "adapters/marathon/option_findings.hpp"
 
 namespace cluster::importing::compose {
 namespace {
@@ -20,7 +20,7 @@ container::HealthOptions read_healthcheck(ServiceFields& service) {
   } else {
     test = in.texts("test");
   }
-  if (!test.empty() && !marathon::has_word("NONE CMD CMD-SHELL", test.front()))
+  if (!test.empty() && !has_word("NONE CMD CMD-SHELL", test.front()))
     test.insert(test.begin(), "CMD");
   if (in.truth("disable", false)) test = {"NONE"};
   return health;
@@ -86,25 +86,25 @@ void read_options(ServiceFields& in, std::vector<container::Tmpfs> tmpfs, StageS
   for (const std::string& one : in.texts("extra_hosts"))
     options.extra_hosts.push_back(container::parse_host_entry(one));
   using container::Option;
-  marathon::report_losses(apply_options(options, stage.settings, stage.command.environment),
-                          marathon::LossAudience::importer, in,
-                          {{Option::health, "healthcheck/test"},
-                           {Option::privileged, "privileged"},
-                           {Option::cap_add, "cap_add"},
-                           {Option::cap_drop, "cap_drop"},
-                           {Option::security_options, "security_opt"},
-                           {Option::ulimits, "ulimits"},
-                           {Option::devices, "devices"},
-                           {Option::tmpfs, "tmpfs"},
-                           {Option::sysctls, "sysctls"},
-                           {Option::extra_hosts, "extra_hosts"},
-                           {Option::pid_mode, "pid"},
-                           {Option::ipc_mode, "ipc"},
-                           {Option::uts_mode, "uts"},
-                           {Option::userns_mode, "userns_mode"},
-                           {Option::cgroup_mode, "cgroup"},
-                           {Option::runtime, "runtime"},
-                           {Option::log_driver, "logging/driver"}});
+  container::report_losses(apply_options(options, stage.settings, stage.command.environment),
+                           container::LossAudience::importer, in,
+                           {{Option::health, "healthcheck/test"},
+                            {Option::privileged, "privileged"},
+                            {Option::cap_add, "cap_add"},
+                            {Option::cap_drop, "cap_drop"},
+                            {Option::security_options, "security_opt"},
+                            {Option::ulimits, "ulimits"},
+                            {Option::devices, "devices"},
+                            {Option::tmpfs, "tmpfs"},
+                            {Option::sysctls, "sysctls"},
+                            {Option::extra_hosts, "extra_hosts"},
+                            {Option::pid_mode, "pid"},
+                            {Option::ipc_mode, "ipc"},
+                            {Option::uts_mode, "uts"},
+                            {Option::userns_mode, "userns_mode"},
+                            {Option::cgroup_mode, "cgroup"},
+                            {Option::runtime, "runtime"},
+                            {Option::log_driver, "logging/driver"}});
 }
 
 }  // namespace cluster::importing::compose

@@ -16,8 +16,6 @@
 
 namespace cluster::importing::compose {
 
-using container::split_at;
-
 // compose_text.cpp
 
 // Takes words from a line as Docker Compose does. It stops at a shell operator such as &&.

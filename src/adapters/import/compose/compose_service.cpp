@@ -82,7 +82,7 @@ class ServiceReader {
     stage().command.argv = std::move(entrypoint);
     for (const std::string& one : command) stage().command.argv.push_back(one);
     if (const Json* extension = in.take("x-cluster"))
-      settings().file_owner = scalar_text(field_of(*extension, "file_owner"));
+      settings().file_owner = scalar_text(field_in(*extension, "file_owner"));
     settings().user = in.text("user");
     settings().directory = in.text("working_dir");
     settings().cpuset = in.text("cpuset");
@@ -112,11 +112,11 @@ class ServiceReader {
       build.contexts[name] = context_of(path);
     }
     in.each("secrets", [&](const Json& item, const std::string& at) {
-      const std::string source = scalar_text(item.is_object() ? field_of(item, "source") : item);
-      const std::string target = scalar_text(field_of(item, "target"));
+      const std::string source = scalar_text(item.is_object() ? field_in(item, "source") : item);
+      const std::string target = scalar_text(field_in(item, "target"));
       const Json* secret = project_.definition("secrets", source, at);
       if (secret == nullptr) return;
-      const std::string path = scalar_text(field_of(*secret, "file"));
+      const std::string path = scalar_text(field_in(*secret, "file"));
       if (path.empty())
         return findings_.push_back(fatal_finding(at, "needs a secret with a `file`"));
       build.secrets[target.empty() ? source : target] = project_.files.absolute(path);

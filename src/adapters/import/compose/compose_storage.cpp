@@ -2,21 +2,21 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "adapters/import/application_volumes.hpp"
 #include "adapters/import/compose/compose_parts.hpp"
 #include "base/task/backup_policy.hpp"
 #include "base/task/docker_socket.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::importing::compose {
 namespace {
 
 // Older files write the name as `external: {name: NAME}`.
 std::string external_name(const Json& definition, const std::string& key) {
-  std::string name = scalar_text(field_of(definition, "name"));
-  if (name.empty()) name = scalar_text(field_of(field_of(definition, "external"), "name"));
+  std::string name = scalar_text(field_in(definition, "name"));
+  if (name.empty()) name = scalar_text(field_in(field_in(definition, "external"), "name"));
   return job_name(name.empty() ? key : name);
 }
 
@@ -24,7 +24,8 @@ std::string external_name(const Json& definition, const std::string& key) {
 std::string octal_mode(ObjectReader& in, unsigned mode, unsigned added = 0) {
   if (const Json* given = in.take("mode")) {
     const std::string text = scalar_text(*given);
-    std::from_chars(text.data(), text.data() + text.size(), mode, given->is_string() ? 8 : 10);
+    std::string_view digits = text;
+    mode = take_number<unsigned>(digits, given->is_string() ? 8 : 10).value_or(mode);
   }
   return fmt::format("{:04o}", (mode | added) & 07777U);
 }
@@ -40,7 +41,7 @@ class StorageReader {
   std::vector<container::Tmpfs> read(ServiceFields& in) {
     in.each("volumes", [&](const Json& item, const std::string& at) { read_mount(item, at); });
     for (const std::string& one : in.texts("tmpfs")) {
-      const std::vector<std::string> parts = split_at(one, ':');
+      const std::vector<std::string> parts = split<std::string>(one, ":");
       tmpfs_.push_back(
           {.target = joined_path("/", parts.front()), .options = parts.size() > 1 ? parts[1] : ""});
     }
@@ -155,7 +156,7 @@ class StorageReader {
     in.skip({"name", "external"});
     const bool is_external = is_external_object(*found);
     const bool is_ambiguous =
-        !is_secret && field_of(project_.files.model(), "secrets").contains(key);
+        !is_secret && field_in(project_.files.model(), "secrets").contains(key);
     const std::string name =
         is_external ? external_name(*found, key) : (is_ambiguous ? "configs/" : "") + job_name(key);
     std::erase_if(settings_.secrets, [&](const SecretUse& one) { return one.file == target; });

@@ -1,32 +1,29 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <charconv>
 #include <utility>
 
 #include "adapters/import/compose/compose_parts.hpp"
 
 #include "base/text/json_text.hpp"
 #include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::importing::compose {
 namespace {
 
 Result<double> read_size(const Json& value) {
-  std::string text = value.is_string()   ? value.get<std::string>()
-                     : value.is_number() ? printed(value)
-                                         : "";
+  std::string text = value.is_string() || value.is_number() ? plain_text(value) : "";
   text = lower_case(text);
   std::erase(text, ' ');
-  double number = 0;
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), number);
-  std::string unit(end, static_cast<std::size_t>(text.data() + text.size() - end));
-  if (unit.ends_with('b')) unit.pop_back();
-  if (unit.ends_with('i')) unit.pop_back();
+  std::string_view unit = text;
+  const double number = take_number<double>(unit).value_or(-1);
+  if (unit.ends_with('b')) unit.remove_suffix(1);
+  if (unit.ends_with('i')) unit.remove_suffix(1);
   constexpr std::array<std::pair<std::string_view, double>, 5> units = {
       {{"", 1}, {"k", 1024.0}, {"m", 1048576.0}, {"g", 1073741824.0}, {"t", 1099511627776.0}}};
   const auto known = std::ranges::find(units, unit, &std::pair<std::string_view, double>::first);
-  if (failure == std::errc{} && known != units.end() && number >= 0) return number * known->second;
+  if (known != units.end() && number >= 0) return number * known->second;
   return Error{Errc::invalid_argument, "is a size such as 512m"};
 }
 
@@ -65,7 +62,7 @@ std::string compose_project_name(std::string_view text) {
 }
 
 bool is_external_object(const Json& definition) {
-  const Json& external = field_of(definition, "external");
+  const Json& external = field_in(definition, "external");
   return !external.is_null() && scalar_text(external) != "false";
 }
 

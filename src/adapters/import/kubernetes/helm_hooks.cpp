@@ -1,11 +1,10 @@
 #include "adapters/import/kubernetes/helm_hooks.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <tuple>
 
-#include "adapters/container/option_syntax.hpp"
 #include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::importing::kubernetes {
 namespace {
@@ -58,9 +57,10 @@ bool read_helm_hook(Object& object) {
   const std::string events = helm_annotation(*object.value, hook_annotation);
   if (events.empty()) return true;
   HelmHook& hook = object.hook;
-  for (const std::string& event : container::split_at(events, ',')) hook.events.insert(event);
+  for (const std::string& event : split<std::string>(events, ",")) hook.events.insert(event);
   const std::string weight = helm_annotation(*object.value, "helm.sh/hook-weight");
-  std::from_chars(weight.data(), weight.data() + weight.size(), hook.weight);
+  std::string_view digits = weight;
+  hook.weight = take_number<decltype(hook.weight)>(digits).value_or(hook.weight);
   if (is_hook_of(hook, "install") || is_hook_of(hook, "upgrade")) return true;
   object.findings->push_back({object.place + "/metadata/annotations",
                               "make " + object.name + " a " + events + " hook, which was left out",

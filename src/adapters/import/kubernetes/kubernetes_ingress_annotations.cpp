@@ -7,6 +7,7 @@
 #include "api/model/service.hpp"
 #include "base/text/base64.hpp"
 #include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::importing::kubernetes {
@@ -20,10 +21,8 @@ constexpr std::array<std::string_view, 19> protection_words{
 
 std::vector<std::string> annotation_items(std::string_view text, char separator) {
   std::vector<std::string> items;
-  while (!text.empty()) {
-    const std::string_view item = text.substr(0, text.find(separator));
+  for (const std::string_view item : split(text, {&separator, 1})) {
     if (!without_spaces(item).empty()) items.emplace_back(without_spaces(item));
-    text.remove_prefix(std::min(item.size() + 1, text.size()));
   }
   return items;
 }
@@ -34,8 +33,7 @@ const Json* nested_field(const Object& object, const char* outer, const char* in
 }
 
 std::string annotation_text(const Json* value) {
-  if (value == nullptr) return {};
-  return value->is_string() ? value->get<std::string>() : marathon::printed(*value);
+  return value == nullptr ? "" : plain_text(*value);
 }
 
 class AnnotationReader {
@@ -142,7 +140,7 @@ class AnnotationReader {
 
   void lose_protection(const std::string& place, const std::string& why) {
     result_.has_lost_protection = true;
-    ingress_.findings->push_back(marathon::fatal_finding(
+    ingress_.findings->push_back(fatal_finding(
         place, why + "; this Ingress is not published (docs/applications/ingress.md)"));
   }
 

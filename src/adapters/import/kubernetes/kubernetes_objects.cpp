@@ -10,27 +10,16 @@
 #include "adapters/import/kubernetes/kustomization_files.hpp"
 #include "base/text/base64.hpp"
 #include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::importing::kubernetes {
 namespace {
 
 // Returns the value at a path such as "spec/template", or null.
-const Json* value_at(const Json& object, std::string_view path) {
+const Json& value_at(const Json& object, std::string_view path) {
   const Json* value = &object;
-  while (!path.empty()) {
-    const std::string_view step = path.substr(0, path.find('/'));
-    path.remove_prefix(std::min(step.size() + 1, path.size()));
-    if (!value->is_object()) return nullptr;
-    const auto found = value->find(step);
-    if (found == value->end()) return nullptr;
-    value = &*found;
-  }
-  return value;
-}
-
-std::string text_in_spec(const Json& object, const std::string& field) {
-  const Json* value = value_at(object, "spec/" + field);
-  return value != nullptr && value->is_string() ? value->get<std::string>() : "";
+  for (const auto step : split(path, "/", EmptyFields::drop)) value = &field_in(*value, step);
+  return *value;
 }
 
 // Where a workload describes its pods; null: the kind runs none.
@@ -123,7 +112,7 @@ void Objects::add_values(const Object& object) {
   } else if (object.kind == "PersistentVolumeClaim") {
     claims_[name] = object.value;
   } else if (object.kind == "PersistentVolume") {
-    static_classes_.insert(text_in_spec(*object.value, "storageClassName"));
+    static_classes_.insert(text_in(field_in(*object.value, "spec"), "storageClassName"));
   }
 }
 
@@ -157,10 +146,10 @@ void Objects::add_generated_values(const Object& object) {
 void Objects::add_service(const Object& object) {
   constexpr std::size_t links_max = 500;  // Each pod gets all of them.
   service_spaces_[object.name].insert(object.space);
-  const Json* spec = value_at(*object.value, "spec");
-  if (spec == nullptr || !spec->is_object() || object.name.empty()) return;
+  const Json& spec = field_in(*object.value, "spec");
+  if (!spec.is_object() || object.name.empty()) return;
   Findings reported_later;
-  ObjectReader in(*spec, "", reported_later);
+  ObjectReader in(spec, "", reported_later);
   if (in.text("clusterIP") == "None") return;
   Texts& links = links_[object.space];
   const std::string prefix = upper_case(variable_name(object.name)) + "_SERVICE_";
@@ -192,13 +181,9 @@ void Objects::add_workload(const Object& object) {
   const char* place = place_of_pods(object.kind);
   if (place == nullptr) return;
   Workload workload{.object = &object};
-  const Json* pods = value_at(*object.value, place);
-  const Json* labels = pods == nullptr ? nullptr : value_at(*pods, "metadata/labels");
-  if (labels != nullptr) {
-    Findings reported_later;
-    const Json holder = {{"labels", *labels}};
-    workload.labels = ObjectReader(holder, "", reported_later).map("labels");
-  }
+  const Json& metadata = field_in(value_at(*object.value, place), "metadata");
+  Findings reported_later;
+  workload.labels = ObjectReader(metadata, "", reported_later).map("labels");
   for (const auto& label : workload.labels) {
     by_label_[label_key(object.space, label)].push_back(workloads_.size());
   }
@@ -234,19 +219,16 @@ std::string Objects::secret_name(const std::string& space, const std::string& na
 bool Objects::is_shared_claim(const std::string& space, const std::string& name) const {
   const auto found = claims_.find(space + "/" + name);
   if (found == claims_.end()) return false;
-  const Json* modes = value_at(*found->second, "spec/accessModes");
-  return modes != nullptr && modes->is_array() &&
-         std::ranges::find(*modes, "ReadWriteMany") != modes->end();
+  const Json& modes = value_at(*found->second, "spec/accessModes");
+  return modes.is_array() && std::ranges::find(modes, "ReadWriteMany") != modes.end();
 }
 
 bool Objects::is_existing_claim(const std::string& space, const std::string& name) const {
   const auto found = claims_.find(space + "/" + name);
   if (found == claims_.end()) return true;
-  const Json& claim = *found->second;
-  const Json* selector = value_at(claim, "spec/selector");
-  return (selector != nullptr && !selector->empty()) ||
-         !text_in_spec(claim, "volumeName").empty() ||
-         static_classes_.contains(text_in_spec(claim, "storageClassName"));
+  const Json& spec = field_in(*found->second, "spec");
+  return !field_in(spec, "selector").empty() || !text_in(spec, "volumeName").empty() ||
+         static_classes_.contains(text_in(spec, "storageClassName"));
 }
 
 const ExternalVolume* Objects::storage_class(const std::string& name) const {

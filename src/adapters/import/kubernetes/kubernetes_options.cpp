@@ -1,6 +1,6 @@
 // The security contexts, namespaces and host names of a pod.
+#include "adapters/container/option_findings.hpp"
 #include "adapters/import/kubernetes/kubernetes_pod.hpp"
-#include "adapters/marathon/option_findings.hpp"
 
 namespace cluster::importing::kubernetes {
 
@@ -113,16 +113,16 @@ void PodOptions::apply() {
 void PodOptions::report(const container::Losses& losses, const OfContainer& own) {
   using container::Option;
   const std::string context = own.place + "/securityContext";
-  marathon::report_losses(losses, marathon::LossAudience::importer, in_,
-                          {{Option::privileged, context + "/privileged"},
-                           {Option::cap_add, context + "/capabilities/add"},
-                           {Option::cap_drop, context + "/capabilities/drop"},
-                           {Option::security_options, context},
-                           {Option::sysctls, "securityContext/sysctls"},
-                           {Option::extra_hosts, "hostAliases"},
-                           {Option::pid_mode, "hostPID"},
-                           {Option::ipc_mode, "hostIPC"},
-                           {Option::runtime, "runtimeClassName"}});
+  container::report_losses(losses, container::LossAudience::importer, in_,
+                           {{Option::privileged, context + "/privileged"},
+                            {Option::cap_add, context + "/capabilities/add"},
+                            {Option::cap_drop, context + "/capabilities/drop"},
+                            {Option::security_options, context},
+                            {Option::sysctls, "securityContext/sysctls"},
+                            {Option::extra_hosts, "hostAliases"},
+                            {Option::pid_mode, "hostPID"},
+                            {Option::ipc_mode, "hostIPC"},
+                            {Option::runtime, "runtimeClassName"}});
 }
 
 }  // namespace cluster::importing::kubernetes

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <charconv>
 #include <limits>
 #include <utility>
 
@@ -14,6 +13,7 @@
 #include "base/task/task_memory.hpp"
 #include "base/task/usual_resources.hpp"
 #include "base/text/json_text.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::importing::kubernetes {
 namespace {
@@ -95,8 +95,8 @@ class PodReader {
         const bool is_known = name == "cpu" || name == "memory" || name == "ephemeral-storage" ||
                               name.ends_with("/gpu");
         if (!amount || !is_known) {
-          pod_.findings.push_back({pointer(place, name),
-                                   amount ? marathon::unsupported_field : amount.error().context});
+          pod_.findings.push_back(
+              {pointer(place, name), amount ? not_supported : amount.error().context});
         } else {
           to[name] = *amount;
         }
@@ -260,12 +260,9 @@ class PodReader {
 }  // namespace
 
 Result<double> read_quantity(const Json& value) {
-  const std::string text = value.is_string()   ? value.get<std::string>()
-                           : value.is_number() ? printed(value)
-                                               : "";
-  double number = 0;
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), number);
-  const std::string_view unit(end, static_cast<std::size_t>(text.data() + text.size() - end));
+  const std::string text = value.is_string() || value.is_number() ? plain_text(value) : "";
+  std::string_view unit = text;
+  const double number = take_number<double>(unit).value_or(-1);
   constexpr double kibi = 1024;
   constexpr std::array<std::pair<std::string_view, double>, 15> units = {
       {{"", 1},
@@ -284,7 +281,7 @@ Result<double> read_quantity(const Json& value) {
        {"Pi", kibi * kibi * kibi * kibi * kibi},
        {"E", 1e18}}};
   const auto known = std::ranges::find(units, unit, &std::pair<std::string_view, double>::first);
-  if (failure == std::errc{} && known != units.end() && number >= 0) return number * known->second;
+  if (known != units.end() && number >= 0) return number * known->second;
   return Error{Errc::invalid_argument, "is a quantity such as 500m or 128Mi"};
 }
 

@@ -1,11 +1,11 @@
 // Health checks of a container, and what happens before its end.
 #include <algorithm>
-#include <charconv>
 #include <limits>
 #include <sstream>
 #include <utility>
 
 #include "adapters/import/kubernetes/kubernetes_pod.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::importing::kubernetes {
 namespace {
@@ -66,18 +66,16 @@ StopCommand read_stop_command(std::vector<std::string> words) {
   }
   if (words.size() < 2 || !words[words.size() - 2].ends_with("sleep"))
     return {.does_more = !words.empty()};
-  const std::string& time = words.back();
-  double seconds = -1;
-  const std::string_view unit =
-      std::from_chars(time.data(), time.data() + time.size(), seconds).ptr;
+  std::string_view unit = words.back();
+  double seconds = take_number<double>(unit).value_or(-1);
   if (unit == "m") seconds *= 60;
   const bool is_time =
       seconds >= 0 && seconds <= 3600 && (unit.empty() || unit == "s" || unit == "m");
   if (!is_time) return {.does_more = true};
-  return {.pause =
-              std::chrono::round<std::chrono::milliseconds>(std::chrono::duration<double>(seconds)),
-          .does_more = words.size() > 2 ||
-                       !marathon::has_word("sleep /bin/sleep /usr/bin/sleep", words.front())};
+  return {
+      .pause =
+          std::chrono::round<std::chrono::milliseconds>(std::chrono::duration<double>(seconds)),
+      .does_more = words.size() > 2 || !has_word("sleep /bin/sleep /usr/bin/sleep", words.front())};
 }
 
 }  // namespace

@@ -202,7 +202,7 @@ class VariableReader {
     if (known == amounts.end() || !divisor || *divisor <= 0) {
       return in.refuse("resource", "is not given for the container; add the value");
     }
-    set(name, marathon::printed(std::ceil(known->second / *divisor)));
+    set(name, printed(Json(std::ceil(known->second / *divisor))));
   }
 
   const Amounts& amounts_;

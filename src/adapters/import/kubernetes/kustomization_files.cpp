@@ -1,5 +1,6 @@
 #include "adapters/import/kubernetes/kustomization_files.hpp"
 
+#include <fmt/ranges.h>
 #include <algorithm>
 #include <array>
 #include <deque>
@@ -8,9 +9,9 @@
 #include <string>
 #include <utility>
 
-#include "adapters/container/option_syntax.hpp"
 #include "adapters/import/formats.hpp"
 #include "adapters/import/kubernetes/kubernetes_fields.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::importing::kubernetes {
@@ -27,17 +28,15 @@ std::string folder_part(const std::string& path) { return path.substr(0, path.rf
 std::string path_beside(const std::string& file, const std::string& path) {
   const std::string whole = path.starts_with('/') ? path : folder_part(file) + path;
   std::vector<std::string> steps;
-  for (std::string& step : container::split_at(whole, '/')) {
+  for (std::string& step : split<std::string>(whole, "/")) {
     if (step == ".." && !steps.empty() && steps.back() != "..") {
       steps.pop_back();
     } else if (!step.empty() && step != ".") {
       steps.push_back(std::move(step));
     }
   }
-  std::string result;
-  for (const std::string& step : steps)
-    result += (result.empty() && !whole.starts_with('/') ? "" : "/") + step;
-  return result;
+  return fmt::format("{}{}", whole.starts_with('/') && !steps.empty() ? "/" : "",
+                     fmt::join(steps, "/"));
 }
 
 // It is the same for all spellings of the file's name.

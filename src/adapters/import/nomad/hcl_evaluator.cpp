@@ -81,7 +81,7 @@ Result<std::string> hcl_text(const Json& value) {
   if (value.is_string()) return value.get<std::string>();
   if (value.is_null()) return hcl_error("a part of the text is null");
   if (value.is_structured()) return hcl_error("a list or an object is no part of a text");
-  return marathon::printed(value.is_number_float() ? hcl_number(value.get<double>()) : value);
+  return printed(value.is_number_float() ? hcl_number(value.get<double>()) : value);
 }
 
 // Values that refer to each other twice grow exponentially, so copies count.
@@ -232,7 +232,7 @@ Result<Json> HclEvaluator::converted(Json value, const HclExpression& type) {
   const bool is_list = name == "list" || name == "set" || name == "tuple";
   if (!is_list && name != "map" && name != "object") return hcl_error("its type is not known");
   if (is_list ? !value.is_array() : !value.is_object())
-    return hcl_error(marathon::printed(value) + " is no " + name);
+    return hcl_error(printed(value) + " is no " + name);
   if (type.parts.empty()) return value;
   const HclExpression& inner = type.parts.front();
   if (name == "object") {
@@ -278,7 +278,7 @@ bool HclEvaluator::may_be_set(const HclExpression& expression, std::size_t depth
       expression.kind == Kind::each_member)
     return false;
   if (expression.kind == Kind::call)
-    return marathon::has_word("toset try lookup element coalesce", expression.name);
+    return has_word("toset try lookup element coalesce", expression.name);
   if (expression.kind != Kind::member || expression.parts.front().kind != Kind::reference ||
       depth > locals_depth_max)
     return true;

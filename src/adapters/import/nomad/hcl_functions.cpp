@@ -97,7 +97,7 @@ Result<Json> replaced(const Arguments& all) {
   return call_error("has a text that is too long");
 }
 
-Result<Json> split(const Arguments& all) {
+Result<Json> split_text(const Arguments& all) {
   const std::string separator = text_at(all, 0);
   if (separator.empty()) return not_evaluated("a split at an empty text");
   const std::string text = text_at(all, 1);
@@ -167,7 +167,7 @@ Result<Json> formatted(const Arguments& all) {
     const bool is_whole = text[verb] == 'd' || text[verb] == 'x' || text[verb] == 'o';
     if ((is_whole || text[verb] == 'f' || text[verb] == 'g' || text[verb] == 'e') &&
         (!hcl_to_number(all[next]) || (is_whole && number != std::floor(number))))
-      return call_error("has a format that does not suit " + marathon::printed(all[next]));
+      return call_error("has a format that does not suit " + printed(all[next]));
     const bool is_text = text[verb] == 's' || text[verb] == 'v' || text[verb] == 'q';
     if (is_text && (flags.find_first_of(".#") != flags.npos || flags.starts_with("%0")))
       return not_evaluated("the format " + text);
@@ -185,11 +185,11 @@ Result<Json> formatted(const Arguments& all) {
         std::snprintf(part.data(), part.size(), (flags + text[verb]).c_str(), number);
         out += part.data();
         break;
-      case 'q': out += marathon::printed(text_at(all, next)); break;
+      case 'q': out += printed(Json(text_at(all, next))); break;
       case 's':
       case 'v': {
         const std::string value =
-            all[next].is_structured() ? marathon::printed(all[next]) : text_at(all, next);
+            all[next].is_structured() ? printed(all[next]) : text_at(all, next);
         const std::size_t width =
             std::min<std::size_t>(static_cast<std::size_t>(std::abs(std::atoi(&flags[1]))), 1000);
         const std::string padding(width > value.size() ? width - value.size() : 0, ' ');
@@ -316,7 +316,7 @@ Json extreme(const Arguments& all, bool is_largest) {
 }
 
 Result<Json> parsed(const Arguments& all) {
-  auto value = marathon::parse_json(text_at(all, 0));
+  auto value = parse_json(text_at(all, 0));
   if (!value) return call_error("decodes a text that is no JSON: " + value.error().context);
   return value;
 }
@@ -385,8 +385,7 @@ Result<void> check_arguments(const KnownFunction& function, const Arguments& all
   for (std::size_t i = 0; i < all.size(); ++i) {
     const char kind = kinds[std::min(i, kinds.size() - 1)];
     if (!is_argument(kind, all[i]))
-      return call_error("has the function " + name + ", which does not take " +
-                        marathon::printed(all[i]));
+      return call_error("has the function " + name + ", which does not take " + printed(all[i]));
     if (kind == 'a' && !is_ascii(text_at(all, i)))
       return not_evaluated("the function " + name + " for letters beyond ASCII");
   }
@@ -420,7 +419,7 @@ constexpr KnownFunction functions[] = {
        });
      }},
     {"replace", "ttt", true, replaced},
-    {"split", "tt", true, split},
+    {"split", "tt", true, split_text},
     {"join", "tT*", true, [](const Arguments& a) -> Result<Json> { return join(a); }},
     {"substr", "tii", false, [](const Arguments& a) -> Result<Json> { return substring(a); }},
     {"format", "t.*", true, formatted},
@@ -494,7 +493,7 @@ constexpr KnownFunction functions[] = {
      }},
     {"jsonencode", ".", true,
      [](const Arguments& a) -> Result<Json> {
-       return Json(marathon::printed(a.empty() ? Json() : a.front()));
+       return Json(printed(a.empty() ? Json() : a.front()));
      }},
     {"jsondecode", "t", false, parsed},
     {"base64encode", "t", false,
@@ -531,13 +530,13 @@ Result<Json> hcl_to_number(const Json& value) {
     const double number = ObjectReader(object, "", problems).number("value", 0);
     if (problems.empty()) return hcl_number(number);
   }
-  return call_error(marathon::printed(value) + " is no number");
+  return call_error(printed(value) + " is no number");
 }
 
 Result<bool> hcl_truth(const Json& value) {
   if (value == true || value == "true" || value == "1") return true;
   if (value == false || value == "false" || value == "0") return false;
-  return call_error(marathon::printed(value) + " is neither true nor false");
+  return call_error(printed(value) + " is neither true nor false");
 }
 
 Json hcl_set(Json list) {

@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "adapters/container/option_findings.hpp"
 #include "adapters/container/option_syntax.hpp"
 #include "adapters/import/nomad/nomad_parts.hpp"
-#include "adapters/marathon/option_findings.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::importing::nomad {
@@ -62,24 +62,24 @@ void apply_task_options(Group& group) {
       group.findings.push_back(
           {place + "/dns_search_domains", "is only converted for the network mode bridge"});
     options.has_gpus = group.stage.resources.scalar("gpus") > Scalar();
-    marathon::report_losses(index
-                                ? apply_options(options, settings, settings.containers[*index])
-                                : apply_options(options, settings, group.stage.command.environment),
-                            marathon::LossAudience::importer, place, group.findings,
-                            {{Option::privileged, "privileged"},
-                             {Option::cap_add, "cap_add"},
-                             {Option::cap_drop, "cap_drop"},
-                             {Option::security_options, "security_opt"},
-                             {Option::ulimits, "ulimit"},
-                             {Option::devices, "devices"},
-                             {Option::sysctls, "sysctl"},
-                             {Option::extra_hosts, "extra_hosts"},
-                             {Option::pid_mode, "pid_mode"},
-                             {Option::ipc_mode, "ipc_mode"},
-                             {Option::uts_mode, "uts_mode"},
-                             {Option::userns_mode, "userns_mode"},
-                             {Option::cgroup_mode, "cgroupns"},
-                             {Option::runtime, "runtime"}});
+    container::report_losses(
+        index ? apply_options(options, settings, settings.containers[*index])
+              : apply_options(options, settings, group.stage.command.environment),
+        container::LossAudience::importer, place, group.findings,
+        {{Option::privileged, "privileged"},
+         {Option::cap_add, "cap_add"},
+         {Option::cap_drop, "cap_drop"},
+         {Option::security_options, "security_opt"},
+         {Option::ulimits, "ulimit"},
+         {Option::devices, "devices"},
+         {Option::sysctls, "sysctl"},
+         {Option::extra_hosts, "extra_hosts"},
+         {Option::pid_mode, "pid_mode"},
+         {Option::ipc_mode, "ipc_mode"},
+         {Option::uts_mode, "uts_mode"},
+         {Option::userns_mode, "userns_mode"},
+         {Option::cgroup_mode, "cgroupns"},
+         {Option::runtime, "runtime"}});
     // The main task has the variables of the group.
     if (index) settings.containers[*index].own_environment = false;
   }

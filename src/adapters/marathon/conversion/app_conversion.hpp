@@ -9,11 +9,14 @@
 #include <string>
 #include <vector>
 
-#include "adapters/marathon/object_reader.hpp"
+#include "adapters/json/object_reader.hpp"
 #include "api/model/job.hpp"
 #include "api/model/service.hpp"
 
 namespace cluster::marathon {
+
+using namespace json;
+using json::Finding;  // Not `cluster::Finding`.
 
 struct ConvertedService {
   JobSpec job{};  // Has no id yet. It may have 0 instances.

@@ -7,8 +7,8 @@
 #include <set>
 #include <utility>
 
+#include "adapters/container/option_findings.hpp"
 #include "adapters/marathon/conversion/conversion_parts.hpp"
-#include "adapters/marathon/option_findings.hpp"
 #include "adapters/mesos/fetching.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/text/lower_case.hpp"
@@ -245,7 +245,7 @@ void read_downloads(ObjectReader& in, std::string_view field, Conversion& to) {
                              .extract = file.truth("extract", true),
                              .cache = file.truth("cache", false)},
                             downloads);
-    file.finish(unknown_field);
+    file.finish(FindingKind::unknown_field);
   });
   for (const std::string& url : in.texts("uris")) {  // The form of old versions.
     const bool is_known = std::ranges::find(downloads, url, &Download::url) != downloads.end();
@@ -276,7 +276,7 @@ void read_container(FieldReader<app_fields>& app, Conversion& to) {
   choose_mode(app, docker, to);
   // Marathon's responses have no warnings, so the API rejects what the importer warns about.
   report_losses(apply_options(options, settings, to.stage.command.environment),
-                LossAudience::importer, docker.place_of("parameters"), to.findings);
+                container::LossAudience::importer, docker.place_of("parameters"), to.findings);
   const Json* mappings = container.take("portMappings");
   const Json* old_mappings = docker.take("portMappings");
   if (settings.network.mode == NetworkMode::host) {

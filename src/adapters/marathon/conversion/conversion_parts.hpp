@@ -15,8 +15,6 @@
 namespace cluster::marathon {
 
 inline constexpr const char* stop_delay_label = "CLUSTER_STOP_DELAY";
-inline constexpr std::string_view replaced_by_vip =
-    ", which is not routed; clients use the port of the VIP";
 
 struct Conversion {
   const std::string& service;  // Its name.

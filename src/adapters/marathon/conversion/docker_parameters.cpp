@@ -6,9 +6,9 @@
 #include <string>
 #include <string_view>
 
+#include "adapters/container/option_findings.hpp"
 #include "adapters/container/option_syntax.hpp"
 #include "adapters/marathon/conversion/conversion_parts.hpp"
-#include "adapters/marathon/option_findings.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::marathon {
@@ -35,8 +35,8 @@ void read_parameters(FieldReader<docker_fields>& docker, container::ContainerOpt
       if (*time != 0) cpu[key] = *time;
     } else if (const auto loss = read_run_parameter(key, value, options, to.stage.settings,
                                                     to.stage.command.environment)) {
-      report_losses({{.severity = loss->severity, .what = loss->what}}, LossAudience::importer,
-                    place, to.findings);
+      report_losses({{.severity = loss->severity, .what = loss->what}},
+                    container::LossAudience::importer, place, to.findings);
     }
   });
   const Scalar quota = Scalar::from_double(std::min(

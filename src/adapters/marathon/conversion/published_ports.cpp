@@ -2,11 +2,11 @@
 // DC/OS, which knows virtual addresses (VIPs).
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 #include "adapters/marathon/conversion/conversion_parts.hpp"
 #include "api/model/service.hpp"
 #include "base/text/lower_case.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::marathon {
 namespace {
@@ -29,25 +29,15 @@ constexpr std::array<std::string_view, 10> restricting_words{
     "auth",  "deny", "reject",          "tarpit", "silent-drop",
     "block", "acl",  "verify required", "bind ",  "bind_addr"};
 
-std::vector<std::string> split_hosts(std::string text) {
-  std::ranges::replace(text, ' ', ',');
-  std::vector<std::string> hosts;
-  for (std::size_t at = 0; at < text.size();) {
-    const std::size_t comma = std::min(text.find(',', at), text.size());
-    if (comma > at) hosts.push_back(text.substr(at, comma - at));
-    at = comma + 1;
-  }
-  return hosts;
+std::vector<std::string> label_items(std::string_view text) {
+  return split<std::string>(text, " ,", EmptyFields::drop);
 }
 
 // Returns the port in "/db:5432" or "10.1.2.3:5432"; 0: there is none.
 std::uint16_t port_of_vip(std::string_view vip) {
   const std::size_t colon = vip.rfind(':');
   if (colon == vip.npos || colon == 0) return 0;
-  std::uint16_t port = 0;
-  const char* end = vip.data() + vip.size();
-  const auto [rest, error] = std::from_chars(vip.data() + colon + 1, end, port);
-  return error == std::errc() && rest == end ? port : std::uint16_t{0};
+  return to_number<std::uint16_t>(vip.substr(colon + 1)).value_or(0);
 }
 
 using BalancerLabels = std::map<std::string, std::string>;
@@ -79,15 +69,15 @@ std::string unconverted_protection(const BalancerLabels& labels) {
 }
 
 ExposeSettings route_of_labels(BalancerLabels labels, const PortMapping& port) {
-  ExposeSettings route{.hosts = split_hosts(labels["VHOST"]),
+  ExposeSettings route{.hosts = label_items(labels["VHOST"]),
                        .path = labels["PATH"].empty() ? "/" : labels["PATH"],
                        .port = port.name,
                        .strip_path = !labels["PATH"].empty() &&
                                      labels["HTTP_BACKEND_PROXYPASS_PATH"] == labels["PATH"],
                        .sticky = is_true_label(labels["STICKY"]),
                        .https_only = is_true_label(labels["REDIRECT_TO_HTTPS"]),
-                       .groups = split_hosts(labels["GROUP"]),
-                       .allow_addresses = split_hosts(labels["BACKEND_NETWORK_ALLOWED_ACL"])};
+                       .groups = label_items(labels["GROUP"]),
+                       .allow_addresses = label_items(labels["BACKEND_NETWORK_ALLOWED_ACL"])};
   // marathon-lb's public instance serves "external".
   for (std::string& group : route.groups) {
     if (group == "external" || group == "*") group = "default";
@@ -118,8 +108,10 @@ void read_client_port(ObjectReader& port, std::uint32_t service_port, Conversion
       port.note("labels", "has " + name + ", but a port has one VIP here, which is the first");
     } else {
       if (number != 0 && number != its) {
-        port.findings().push_back({port.place(), "has the service port " + std::to_string(number) +
-                                                     std::string(replaced_by_vip)});
+        port.findings().push_back({.place = port.place(),
+                                   .what = "has the service port " + std::to_string(number) +
+                                           ", which is not routed; clients use the port of the VIP",
+                                   .kind = FindingKind::overridden});
       }
       number = its;
       std::string_view called = std::string_view(vip).substr(0, vip.rfind(':'));

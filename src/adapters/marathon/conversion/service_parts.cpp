@@ -32,16 +32,12 @@ constexpr std::array<KnownOperator, 7> known_operators = {{
     {"IS", PlacementOperator::is, true},
 }};
 
-std::string text_of(const Json& value) {
-  return value.is_string() ? value.get<std::string>() : printed(value);
-}
-
 // ["rack_id", "LIKE", "rack-[1-3]"], "rack_id:LIKE:rack-[1-3]", or the object form of pods.
 std::array<std::string, 3> parts_of_constraint(const Json& constraint) {
   std::array<std::string, 3> parts;
   if (constraint.is_array()) {
     for (std::size_t i = 0; i < std::min(parts.size(), constraint.size()); ++i) {
-      parts[i] = text_of(constraint[i]);
+      parts[i] = plain_text(constraint[i]);
     }
   } else if (constraint.is_string()) {
     std::string_view rest = constraint.get_ref<const std::string&>();
@@ -54,7 +50,7 @@ std::array<std::string, 3> parts_of_constraint(const Json& constraint) {
   } else if (constraint.is_object()) {
     constexpr std::array names = {"fieldName", "operator", "value"};
     for (std::size_t i = 0; i < parts.size(); ++i) {
-      if (constraint.contains(names[i])) parts[i] = text_of(constraint[names[i]]);
+      if (constraint.contains(names[i])) parts[i] = plain_text(constraint[names[i]]);
     }
   }
   return parts;
@@ -216,7 +212,7 @@ void read_environment(ObjectReader& in, std::string_view field,
     const std::string place = pointer(in.place_of(field), name);
     if (!value.is_object()) {
       if (value.is_array()) to.findings.push_back(fatal_finding(place, "is a text"));
-      if (!value.is_structured() && !value.is_null()) environment[name] = text_of(value);
+      if (!value.is_structured() && !value.is_null()) environment[name] = plain_text(value);
       continue;
     }
     FieldReader<secret_reference_fields> reference(value, place, to.findings);

@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
-#include "adapters/marathon/field_table.hpp"
-#include "adapters/marathon/object_reader.hpp"
+#include "adapters/json/field_table.hpp"
+#include "adapters/json/object_reader.hpp"
 
-namespace cluster::marathon {
+namespace cluster::json {
 
 // Its call in a constant expression is the compiler's message about a wrong name.
 inline void the_table_does_not_call_this_field_converted() {}
@@ -72,4 +72,4 @@ class FieldReader : public ObjectReader {
   bool has(Name name) const { return ObjectReader::has(name.view()); }
 };
 
-}  // namespace cluster::marathon
+}  // namespace cluster::json

@@ -12,7 +12,7 @@
 #include <optional>
 #include <string_view>
 
-namespace cluster::marathon {
+namespace cluster::json {
 
 enum class Support : std::uint8_t { converted, without_effect, unsupported };
 
@@ -45,4 +45,4 @@ constexpr std::optional<FieldGroup> find_field(const FieldTable& table, std::str
   return std::nullopt;
 }
 
-}  // namespace cluster::marathon
+}  // namespace cluster::json

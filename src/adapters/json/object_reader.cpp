@@ -1,25 +1,19 @@
-#include "adapters/marathon/object_reader.hpp"
+#include "adapters/json/object_reader.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <utility>
 
-#include "base/text/json_text.hpp"
+#include "base/text/parse.hpp"
 
-namespace cluster::marathon {
+namespace cluster::json {
 namespace {
 
-constexpr int depth_max = 64;  // Printing deeper values could end the stack.
 constexpr double seconds_max = 365.0 * 24 * 3600;
 
 // Numbers and truths are accepted as texts, as people write them in YAML and JSON.
 bool is_plain(const Json& value) {
   return value.is_string() || value.is_number() || value.is_boolean();
-}
-
-std::string plain_text(const Json& value) {
-  return value.is_string() ? value.get<std::string>() : printed(value);
 }
 
 const Json& value_or_null(const Json* value) {
@@ -33,18 +27,20 @@ bool is_empty(const Json& value) {
 
 }  // namespace
 
-Result<Json> parse_json(std::string_view text) {
-  bool is_too_deep = false;
-  const auto check = [&](int depth, Json::parse_event_t, const Json&) {
-    is_too_deep = is_too_deep || depth > depth_max;
-    return !is_too_deep;
-  };
-  Result<Json> json = checked_json_from<Json>(text, check);
-  if (json && is_too_deep) return Error{Errc::invalid_argument, "the JSON is nested too deeply"};
-  return json;
+std::string finding_text(const Finding& finding, const Wording& wording) {
+  std::string place = finding.place.empty() ? std::string(wording.root) : finding.place.substr(1);
+  std::ranges::replace(place, '/', wording.step);
+  return place + " " + finding.what;
 }
 
-std::string printed(const Json& value) { return cluster::printed(value); }
+std::string refusals_text(const Findings& findings, const Wording& wording) {
+  std::string text;
+  for (const Finding& finding : findings) {
+    if (!finding.is_refusal || text.size() > wording.size_max) continue;
+    text.append(text.empty() ? "" : wording.separator).append(finding_text(finding, wording));
+  }
+  return text;
+}
 
 std::string pointer(const std::string& place, std::string_view key) {
   std::string path = place + "/";
@@ -104,11 +100,8 @@ double ObjectReader::number(std::string_view name, double otherwise) {
   if (value == nullptr) return otherwise;
   if (value->is_number() && std::isfinite(value->get<double>())) return value->get<double>();
   if (value->is_string()) {  // People quote numbers.
-    const auto& text = value->get_ref<const std::string&>();
-    const char* end = text.data() + text.size();
-    double number = 0;
-    const auto [stopped, failure] = std::from_chars(text.data(), end, number);
-    if (failure == std::errc{} && stopped == end && std::isfinite(number)) return number;
+    const auto number = to_number<double>(value->get_ref<const std::string&>());
+    if (number && std::isfinite(*number)) return *number;
   }
   fatal(name, "is a number");
   return otherwise;
@@ -187,10 +180,15 @@ void ObjectReader::note(std::string_view name, std::string what) {
   findings_.push_back({place_of(name), std::move(what), false});
 }
 
-void ObjectReader::finish(std::string_view what) {
+void ObjectReader::refuse_unread(std::string_view name, FindingKind kind) {
+  const char* what = kind == FindingKind::unknown_field ? "is not known" : not_supported;
+  findings_.push_back({.place = place_of(name), .what = what, .kind = kind});
+}
+
+void ObjectReader::finish(FindingKind kind) {
   if (!object_.is_object()) return;
   for (const auto& [key, value] : object_.items()) {
-    if (!is_taken(value) && !is_empty(value)) refuse(key, std::string(what));
+    if (!is_taken(value) && !is_empty(value)) refuse_unread(key, kind);
   }
 }
 
@@ -204,7 +202,7 @@ void ObjectReader::report_unread(const FieldTable& table) {
     };
     if (field.key().starts_with("x-")) continue;  // By custom, no program reads these.
     if (!group) {
-      refuse(field.key(), unknown_field);
+      refuse_unread(field.key(), FindingKind::unknown_field);
     } else if (group->support == Support::without_effect) {
       note(field.key(), because("has no effect"));
     } else if (*field == false) {
@@ -212,11 +210,11 @@ void ObjectReader::report_unread(const FieldTable& table) {
     } else if (group->support == Support::converted) {
       refuse(field.key(), "was not converted");
     } else if (group->is_fatal) {
-      fatal(field.key(), because(unsupported_field));
+      fatal(field.key(), because(not_supported));
     } else {
-      refuse(field.key(), because(unsupported_field));
+      refuse(field.key(), because(not_supported));
     }
   }
 }
 
-}  // namespace cluster::marathon
+}  // namespace cluster::json

@@ -7,21 +7,20 @@
 #include <string_view>
 
 #include "adapters/container/container_options.hpp"
-#include "adapters/marathon/object_reader.hpp"
+#include "adapters/json/object_reader.hpp"
 
-namespace cluster::marathon {
+namespace cluster::container {
 
 // An importer prints a finding with `is_refusal` as a warning, while an API rejects the request.
 enum class LossAudience : std::uint8_t { importer, api };
 
 // `fields` has paths below `place`, such as "healthcheck/test". Other losses are reported at
 // `place`.
-inline void report_losses(const container::Losses& losses, LossAudience audience,
-                          const std::string& place, Findings& findings,
-                          const std::map<container::Option, std::string_view>& fields = {}) {
-  using container::Severity;
+inline void report_losses(const Losses& losses, LossAudience audience, const std::string& place,
+                          json::Findings& findings,
+                          const std::map<Option, std::string_view>& fields = {}) {
   const bool is_api = audience == LossAudience::api;
-  for (const container::Loss& loss : losses) {
+  for (const Loss& loss : losses) {
     const auto field = fields.find(loss.option);
     findings.push_back(
         {.place = place + (field == fields.end() ? "" : "/" + std::string(field->second)),
@@ -31,9 +30,9 @@ inline void report_losses(const container::Losses& losses, LossAudience audience
   }
 }
 
-inline void report_losses(const container::Losses& losses, LossAudience audience, ObjectReader& in,
-                          const std::map<container::Option, std::string_view>& fields) {
+inline void report_losses(const Losses& losses, LossAudience audience, json::ObjectReader& in,
+                          const std::map<Option, std::string_view>& fields) {
   report_losses(losses, audience, in.place(), in.findings(), fields);
 }
 
-}  // namespace cluster::marathon
+}  // namespace cluster::container

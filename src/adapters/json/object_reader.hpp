@@ -5,27 +5,25 @@
 #include <cstdint>
 #include <initializer_list>
 #include <map>
-#include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-#include "adapters/marathon/field_table.hpp"
-#include "cluster/result.hpp"
+#include "adapters/json/field_table.hpp"
+#include "adapters/json/values.hpp"
 #include "cluster/types.hpp"
 
-namespace cluster::marathon {
+namespace cluster::json {
 
-using Json = nlohmann::json;
+enum class FindingKind : std::uint8_t {
+  other,
+  unknown_field,      // The other system does not have this field either.
+  unsupported_field,  // `ObjectReader::finish` found that nothing reads this field.
+  overridden,         // Another field takes precedence, so an API accepts the object.
+};
 
-// Parses JSON that anybody may have written. The error says where it is wrong.
-Result<Json> parse_json(std::string_view text);
-std::string printed(const Json&);  // Replaces bytes that are not UTF-8.
-
-// These are whole texts of `Finding::what`, by which callers select findings.
-inline constexpr const char* unknown_field = "is not known";
-inline constexpr const char* unsupported_field = "is not supported";
+inline constexpr const char* not_supported = "is not supported";
 
 // Something that was not taken over as it was written.
 struct Finding {
@@ -34,6 +32,7 @@ struct Finding {
   // False: the rest works without it.
   bool is_refusal = true;
   bool is_fatal = false;  // The loss would break or expose the application.
+  FindingKind kind = FindingKind::other;
 
   friend bool operator==(const Finding&, const Finding&) = default;
 };
@@ -42,6 +41,16 @@ using Findings = std::vector<Finding>;
 inline Finding fatal_finding(std::string place, std::string what) {
   return {.place = std::move(place), .what = std::move(what), .is_fatal = true};
 }
+
+// How an API writes findings in its errors: "HostConfig.Binds is a list; Tty is true or false".
+struct Wording {
+  std::string_view root;  // The name of the outermost value: "the body".
+  char step = '.';        // It separates the steps of a place.
+  std::string_view separator = "; ";
+  std::size_t size_max = std::string::npos;  // A longer text gets no further findings.
+};
+std::string finding_text(const Finding&, const Wording&);
+std::string refusals_text(const Findings&, const Wording&);  // Empty if there is no refusal.
 
 // Appends a key to a JSON pointer.
 std::string pointer(const std::string& place, std::string_view key);
@@ -87,7 +96,7 @@ class ObjectReader {
   Findings& findings() { return findings_; }
 
   // Reports each field that has a value and was not read.
-  void finish(std::string_view what = unsupported_field);
+  void finish(FindingKind = FindingKind::unsupported_field);
 
  protected:
   // The same, with what the table says about the field.
@@ -95,6 +104,7 @@ class ObjectReader {
 
  private:
   bool is_taken(const Json& value) const;
+  void refuse_unread(std::string_view name, FindingKind);
 
   const Json& object_;
   const std::string place_;
@@ -102,4 +112,4 @@ class ObjectReader {
   std::vector<const Json*> taken_;  // The values that were read.
 };
 
-}  // namespace cluster::marathon
+}  // namespace cluster::json

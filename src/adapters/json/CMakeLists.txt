@@ -1,0 +1,1 @@
+cluster_layer(json COLD LINK cluster_base NEEDS json)
