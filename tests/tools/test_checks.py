@@ -327,6 +327,12 @@ class Words(Tree):
         self.put("tools/check.d/__pycache__/words.pyc", "TO" "DO\n")
         self.expect(words.check(self.root))
 
+    def test_only_one_header_calls_from_chars(self) -> None:
+        for path in "src/base/a.cpp", words.NUMBER_PARSER, "examples/a.cpp":
+            self.put(path, "std::from_chars(first, last, number);\n")
+        self.put("src/base/b.cpp", "// Unlike from_chars, it skips spaces.\n")
+        self.expect(words.check(self.root), "src/base/a.cpp:1: use to_number")
+
     def test_unfinished_work_is_found(self):
         self.put("src/base/a.cpp", "// TO" "DO: later\n")
         self.expect(words.check(self.root), "src/base/a.cpp:1: unfinished")
