@@ -52,8 +52,7 @@ TEST_CASE("every text of JSON arrives, however it is written", "[jobfile][job_fi
 }
 
 TEST_CASE("a warning about a job file in JSON names no line", "[jobfile][job_file]") {
-  const auto file = jobfile::parse_job_file(R"({"kind": "service", "shell": "true"})", "job.json",
-                                            jobfile::JobUse::any);
+  const auto file = jobfile::parse_job_file(R"({"kind": "service", "shell": "true"})", "job.json");
 
   REQUIRE(file);
   REQUIRE(file->warnings.size() == 1);
