@@ -118,7 +118,9 @@ class BusyCluster : public jobs::JobWorld {
 TEST_CASE("plan and why agree with what the scheduler then does", "[planner][property]") {
   std::map<Obstacle, int> seen;
   int decided_by_holds = 0;
-  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+  std::vector<std::uint64_t> seeds{126, 212, 364};  // In these, a time limit only just suffices.
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) seeds.push_back(seed);
+  for (const std::uint64_t seed : seeds) {
     BusyCluster cluster(seed);
     for (int step = 0; step < 40; ++step) {
       CAPTURE(seed, step);

@@ -137,7 +137,11 @@ void Simulation::run() {
         last_change = now_;
         continue;
       }
-      if (next == time_never || !is_busy()) return;
+      if (next == time_never || !is_busy()) {
+        // The time in which nothing has happened would count against the next tasks' time limits.
+        wall_ -= std::chrono::duration_cast<WallTime::duration>(now_ - last_change);
+        return;
+      }
     }
     advance(next - now_);
   }
