@@ -1,5 +1,5 @@
 # The gateway without the APIs of other systems. Programs link cluster::gateway (src/adapters/apis), which adds them.
-cluster_layer(gateway_base COLD LINK cluster_client cluster_http cluster_operator cluster_agentlib cluster_admin NEEDS json)
+cluster_layer(gateway_base COLD LINK cluster_client cluster_http cluster_operator cluster_agentlib cluster_admin NEEDS fmt json)
 cluster_uses_call_table(cluster_gateway_base)
 
 # The pages of the web UI are a part of the library.
