@@ -148,8 +148,8 @@ bool AgentEndpoints::admit_container_call(const Caller& sender, const AgentCall&
   wire::AccessQuery output = access_to(sender, Right::output, task);
   output.is_filter = true;
   agentlib::AgentParts::gate(agent_).check(
-      output, [require, output, entry](const std::string& why) mutable {
-        require(why.empty() ? output : entry);
+      output, [require, output, entry](const agentlib::AccessGate::Verdict& verdict) mutable {
+        require(verdict.is_allowed() ? output : entry);
       });
   return true;
 }
