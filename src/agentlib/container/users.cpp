@@ -1,9 +1,10 @@
 #include "agentlib/container/users.hpp"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 
-#include "base/text/parse.hpp"
+#include "base/files/record_fields.hpp"
 
 namespace cluster::agentlib {
 
@@ -13,30 +14,50 @@ namespace {
 constexpr std::uint32_t id_max = INT32_MAX;
 
 // The first `count` fields of a line "name:x:id:...". Missing ones are empty.
-std::vector<std::string_view> account_fields(std::string_view line, std::size_t count) {
-  std::vector<std::string_view> fields = split(line, ":");
-  fields.resize(count);
+template <std::size_t count>
+std::array<std::string_view, count> fields_of(std::string_view line) {
+  std::array<std::string_view, count> fields;
+  for (std::string_view& field : fields) {
+    const std::size_t end = std::min(line.find(':'), line.size());
+    field = line.substr(0, end);
+    line.remove_prefix(std::min(end + 1, line.size()));
+  }
   return fields;
 }
 
-std::optional<std::uint32_t> id_of_group(std::string_view name, const Accounts& accounts) {
-  if (const auto id = to_number<std::uint32_t>(name)) return id;
-  for (const std::string_view line : split(accounts.groups, "\n")) {
-    const auto fields = account_fields(line, 3);
-    if (const auto id = to_number<std::uint32_t>(fields[2]); id && fields[0] == name) return id;
+template <class F>
+void for_each_line(std::string_view text, F f) {
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find('\n'), text.size());
+    f(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
   }
-  return std::nullopt;
+}
+
+std::optional<std::uint32_t> id_of_group(std::string_view name, const Accounts& accounts) {
+  std::uint32_t id = 0;
+  if (parse_number(name, id)) return id;
+  std::optional<std::uint32_t> found;
+  for_each_line(accounts.groups, [&](std::string_view line) {
+    const auto fields = fields_of<3>(line);
+    if (!found && fields[0] == name && parse_number(fields[2], id)) found = id;
+  });
+  return found;
 }
 
 std::vector<std::uint32_t> groups_with(std::string_view user, const Accounts& accounts) {
   std::vector<std::uint32_t> all;
-  for (const std::string_view line : split(accounts.groups, "\n")) {
-    const auto fields = account_fields(line, 4);
-    const auto id = to_number<std::uint32_t>(fields[2]);
-    for (const std::string_view member : split(fields[3], ",", EmptyFields::drop)) {
-      if (id && member == user) all.push_back(*id);
+  for_each_line(accounts.groups, [&](std::string_view line) {
+    const auto fields = fields_of<4>(line);
+    std::uint32_t id = 0;
+    if (!parse_number(fields[2], id)) return;
+    std::string_view members = fields[3];
+    while (!members.empty()) {
+      const std::size_t end = std::min(members.find(','), members.size());
+      if (members.substr(0, end) == user) all.push_back(id);
+      members.remove_prefix(std::min(end + 1, members.size()));
     }
-  }
+  });
   return all;
 }
 
@@ -55,23 +76,22 @@ Result<TaskUser> find_user(std::string_view text, const Accounts& accounts) {
   const std::size_t colon = std::min(text.find(':'), text.size());
   const std::string_view name = colon == 0 ? "0" : text.substr(0, colon);
   const std::string_view group = text.substr(std::min(colon + 1, text.size()));
-  const auto number = to_number<std::uint32_t>(name);
   TaskUser user;
-  if (number) user.user = *number;
+  const bool is_number = parse_number(name, user.user);
   bool has_account = false;
-  for (const std::string_view line : split(accounts.users, "\n")) {
-    const auto fields = account_fields(line, 6);
-    const auto id = to_number<std::uint32_t>(fields[2]);
-    const auto own_group = to_number<std::uint32_t>(fields[3]);
-    if (!id || !own_group || (number ? id != number : fields[0] != name)) continue;
+  for_each_line(accounts.users, [&](std::string_view line) {
+    const auto fields = fields_of<6>(line);
+    std::uint32_t id = 0;
+    std::uint32_t own_group = 0;
+    if (!parse_number(fields[2], id) || !parse_number(fields[3], own_group)) return;
+    if (has_account || (is_number ? id != user.user : fields[0] != name)) return;
     has_account = true;
-    user = {.user = *id,
-            .group = *own_group,
+    user = {.user = id,
+            .group = own_group,
             .more_groups = groups_with(fields[0], accounts),
             .home = std::string(fields[5].empty() ? "/" : fields[5])};
-    break;
-  }
-  if (!has_account && !number) {
+  });
+  if (!has_account && !is_number) {
     return Error{Errc::not_found,
                  "there is no user '" + std::string(name) + "' in its /etc/passwd"};
   }
