@@ -70,6 +70,12 @@ std::string missing_names(const Agents& agents, const Resources& need) {
   return text;
 }
 
+// Preemptions are frequent and brief, so they alone are not worth a look at all agents.
+bool has_lasting_holds(const Ledger& ledger) {
+  return ledger.has(HoldKind::booking) || ledger.has(HoldKind::backfill) ||
+         ledger.has(HoldKind::gathering);
+}
+
 class PendingReasons {
  public:
   PendingReasons(const Parts& parts, Time now, PendingListing& listing)
@@ -289,7 +295,7 @@ std::string PendingReasons::why_awaited(const StageKey& key) const {
 
 // Says which agent has room for the stage, but is held for others; empty if none.
 std::string PendingReasons::why_held(const StageKey& key) const {
-  if (!parts_.ledger.holds_agents()) return {};
+  if (!has_lasting_holds(parts_.ledger)) return {};
   const Filters filters = parts_.filters_of(key);
   std::string why;
   std::size_t held = 0;
@@ -396,13 +402,14 @@ Statement PendingReasons::why_ready(const StageKey& key) const {
   const std::size_t agents = parts_.state.agents().size();
   constexpr std::size_t stages_in_step = 16;  // `needs_of_stage` looks at each stage.
   if (!listing_.spend(1 + job.stages.size() / stages_in_step +
-                      (spec.settings.gang || parts_.ledger.holds_agents() ? agents : 0))) {
+                      (spec.settings.gang || has_lasting_holds(parts_.ledger) ? agents : 0))) {
     return reasons::not_examined(job.id.value());
   }
   const bool needs_ports = !spec.settings.network.ports.empty();
   const Filters filters(job, stage);
   std::string kind =
       spec.resources.to_string() + " " + std::to_string(spec.settings.network.ports.size());
+  if (is_best_effort(spec)) kind += " best-effort";
   if (uses_reserved(spec)) kind += (uses_only_reserved(spec) ? " only " : " with ") + role_of(spec);
   for (const std::string& need : filters.needs()) kind += " " + need;
   const auto [known, is_new] = listing_.surveys.try_emplace(std::move(kind));

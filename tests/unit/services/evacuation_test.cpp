@@ -51,6 +51,24 @@ void inject_evacuation_fault(EvacuationWorld& world, bool are_all_grouped) {
 
 }  // namespace
 
+TEST_CASE("a group moves only where the reservations suit each member", "[evacuation]") {
+  EvacuationWorld world;
+  const std::string bound = GENERATE("db", "web");
+  for (const std::string name : {"db", "web"}) {
+    JobSpec member = world.user(name, {"shared"}, "app");
+    member.stages.front().settings.role = "shop";
+    if (name == bound) member.stages.front().settings.reserved = ReservedResources::only;
+    world.start(member);
+  }
+  world.activate("a1");
+
+  world.evacuate("a0");
+  world.pass(400);
+
+  CHECK(world.on("a0") == 2);
+  CHECK_THAT(world.sets().at(0).problem, Contains("is reserved for role shop"));
+}
+
 TEST_CASE("a group runs until one agent has room for all of it", "[evacuation]") {
   EvacuationWorld world;
   start_shop(world);

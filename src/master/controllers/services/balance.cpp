@@ -183,10 +183,10 @@ Result<AgentId> find_new_home(const ClusterState& state, const Instances& now,
   const Place& place = places[search.wanted];
   if (!place.is_active) return none(name + " is not in service");
   if (!place.is_open) return none(name + " is reserved, or its maintenance is scheduled");
+  if (!jobs::has_room_for(stage, place.free)) return none("too little is free on " + name);
   if (!ranks.rank_of(search.wanted, counted)) {
     return none(name + " does not support the service's settings, or a placement rule forbids it");
   }
-  if (!jobs::has_room_for(stage, place.free)) return none("too little is free on " + name);
   return search.wanted;
 }
 

@@ -117,10 +117,13 @@ bool comes_first_by_share(const auto& state, const Hold& hold, const JobSpec& jo
 
 std::string why_held(const Hold& hold, const JobSpec& job) {
   if (hold.booking) {
-    BookingRecord booking = *hold.booking;
-    // A project's members may lack the permission to see the other role.
-    if (!project_of(job).empty()) booking.role = "another role";
-    return "it is " + text_of(booking);
+    // A project's members may lack the permission to see the other role. This runs for each agent
+    // of the booking, so it must not copy their list.
+    return "it is " + text_of(BookingRecord{
+                          .role = project_of(job).empty() ? hold.booking->role : "another role",
+                          .from = hold.booking->from,
+                          .until = hold.booking->until,
+                          .state = hold.booking->state});
   }
   if (hold.holder.kind == HoldKind::preemption)
     return "it is held for a task that preempts others there";

@@ -58,10 +58,10 @@ class MemberRules {
       if (job == nullptr || job->spec.kind != JobKind::service) continue;
       jobs::Filters filters(*member.job, member.stage);
       filters.respect(facts_.bookings, *job, facts_.at.wall);
-      const jobs::Verdict its = filters.judge({.agent = agent, .free = &free}, {rule});
+      const jobs::Verdict its = filters.judge({agent}, {size, spot, rule});
       if (its.obstacle == reserved) return no(its.why);
       if (its.obstacle == held) return no("it is reserved for another role");
-      has_room = has_room && its.fits();
+      has_room = has_room && jobs::has_room_for(member.job->stages[member.stage], free);
     }
     if (!has_room) return no("it has no room for " + set_.demand.resources);
     std::uint64_t missing = 0;
