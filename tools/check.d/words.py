@@ -14,11 +14,7 @@ MACHINE = re.compile(r"(?<![\w.])/(work/(main|shared)|root/|home/(?!you\b|user\b
 NUMBER_PARSER = "src/base/text/parse.hpp"
 # These still call std::from_chars themselves. Add no file.
 OWN_PARSERS = {
-    "apps/cluster/common/key_text.cpp", "src/adapters/import/compose/compose_variables.cpp",
-    "src/adapters/import/document.cpp", "src/adapters/import/nomad/hcl_functions.cpp",
-    "src/adapters/import/nomad/hcl_scanner.cpp", "src/adapters/import/slurm/slurm_import.cpp",
-    "src/adapters/marathon/cluster_pages.cpp", "src/adapters/operator_api/agent/container_input.cpp",
-    "src/adapters/operator_api/master/old_pages.cpp", "src/adapters/scheduler_api/events.cpp",
+    "apps/cluster/common/key_text.cpp", "src/adapters/import/nomad/hcl_functions.cpp",
     "src/base/field_json.hpp", "src/base/files/record_fields.hpp"}
 TEXT = (".cpp", ".hpp", ".h", ".txt", ".cmake", ".py", ".md", ".json", ".toml", ".capnp", ".sh")
 

@@ -1,8 +1,9 @@
 #include "adapters/import/document.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
+
+#include "base/text/parse.hpp"
 
 namespace cluster::importing {
 namespace {
@@ -49,8 +50,7 @@ Document::Location Document::locate(std::string_view place) const {
     place.remove_prefix(1);
     const std::string_view step = place.substr(0, place.find('/'));
     place.remove_prefix(step.size());
-    std::uint32_t index = 0;
-    std::from_chars(step.data(), step.data() + step.size(), index);
+    std::uint32_t index = to_number<std::uint32_t>(step).value_or(0);
     const std::string key = unescaped(step);
     std::uint32_t child = at + 1;
     while (child < marks_[at].end) {

@@ -1,6 +1,5 @@
 // Pages about groups, deployments and the queue.
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <utility>
 
@@ -11,6 +10,7 @@
 #include "api/lists/text.hpp"
 #include "api/model/task_counts.hpp"
 #include "base/reasons/reasons.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::marathon {
 namespace {
@@ -99,10 +99,7 @@ Json root_group(const std::string& version, const Json& apps) {
 
 long seconds_left(const TypedReason& reason) {
   if (reason != reasons::restart_delay) return 0;
-  const std::string text = reason.value("seconds");
-  double seconds = 0;
-  std::from_chars(text.data(), text.data() + text.size(), seconds);
-  return static_cast<long>(seconds) + 1;
+  return static_cast<long>(to_number<double>(reason.value("seconds")).value_or(0)) + 1;
 }
 
 }  // namespace

@@ -1,7 +1,6 @@
 #include "adapters/scheduler_api/events.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 #include <utility>
 
@@ -9,6 +8,7 @@
 #include "adapters/operator_api/convert.hpp"
 #include "adapters/operator_api/reservations.hpp"
 #include "base/bytes/crc32c.hpp"
+#include "base/text/parse.hpp"
 #include "cluster/usage.hpp"
 #include "node/gateway/agent_address.hpp"
 
@@ -234,11 +234,8 @@ SchedulerEvent error_event(const std::string& message) {
 std::string offer_text(OfferId id) { return std::to_string(id.value()); }
 
 OfferId parse_offer(const std::string& text) {
-  std::uint64_t number = 0;
-  const char* end = text.data() + text.size();
-  const auto read = std::from_chars(text.data(), end, number);
-  const bool is_valid = read.ec == std::errc() && read.ptr == end;
-  return OfferId(is_valid ? number : std::numeric_limits<std::uint64_t>::max());
+  return OfferId(
+      to_number<std::uint64_t>(text).value_or(std::numeric_limits<std::uint64_t>::max()));
 }
 
 }  // namespace cluster::gateway

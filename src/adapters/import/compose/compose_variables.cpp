@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <utility>
 
+#include "base/text/parse.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::importing::compose {
@@ -115,10 +115,8 @@ std::string take_escape(std::string_view& text) {
   text.remove_prefix(1);
   if (c == '$') return "$$";
   if (const std::size_t at = letters.find(c); at != letters.npos) return {meanings[at]};
-  if (unsigned code = 0;
-      c == '0' && text.size() >= 3 &&
-      std::from_chars(text.data(), text.data() + 3, code, 8).ptr == text.data() + 3 && code > 0 &&
-      code < 128) {
+  if (const unsigned code = to_number<unsigned>(text.substr(0, 3), 8).value_or(0);
+      c == '0' && text.size() >= 3 && code > 0 && code < 128) {
     text.remove_prefix(3);
     return {static_cast<char>(code)};
   }

@@ -1,8 +1,9 @@
 #include "adapters/import/nomad/hcl_scanner.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
+
+#include "base/text/parse.hpp"
 
 namespace cluster::importing {
 namespace {
@@ -110,12 +111,9 @@ std::string HclScanner::read_escaped() {
   if (c != 'u' && c != 'U') return std::string(1, c);
   const std::size_t size = c == 'u' ? 4 : 8;
   const std::string_view digits = text_.substr(std::min(at_, text_.size()), size);
-  std::uint32_t code = 0;
-  const auto [end, failure] =
-      std::from_chars(digits.data(), digits.data() + digits.size(), code, 16);
-  const bool is_character = failure == std::errc{} && digits.size() == size &&
-                            end == digits.data() + size && code > 0 && code < 0x110000 &&
-                            (code < 0xd800 || code > 0xdfff);
+  const std::uint32_t code = to_number<std::uint32_t>(digits, 16).value_or(0);
+  const bool is_character =
+      digits.size() == size && code > 0 && code < 0x110000 && (code < 0xd800 || code > 0xdfff);
   if (!is_character) return fail("\\u needs the digits of a character"), std::string();
   at_ += size;
   return utf8_of(code);

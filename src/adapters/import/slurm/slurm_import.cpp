@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <charconv>
 #include <cmath>
 #include <utility>
 
 #include "adapters/import/formats.hpp"
 #include "adapters/import/slurm/slurm_fields.hpp"
 #include "adapters/import/slurm/slurm_values.hpp"
+#include "base/text/parse.hpp"
 #include "base/text/signal_name.hpp"
 #include "cluster/text.hpp"
 
@@ -83,8 +83,8 @@ class SlurmImport {
                 "asks for several machines; a task runs on one of them, with the cpus of "
                 "all `ntasks`");
     }
-    std::from_chars(nodes.data(), nodes.data() + nodes.size(), nodes_);  // The least of "2-4".
-    nodes_ = std::clamp(nodes_, 1u, 10'000u);
+    std::string_view range = nodes;  // The least of "2-4" counts.
+    nodes_ = std::clamp(take_number<std::uint32_t>(range).value_or(nodes_), 1u, 10'000u);
     const std::uint32_t each_node = in.whole("ntasks-per-node", 1, processors_max);
     tasks_ = std::max(in.whole("ntasks", nodes_ * std::max(each_node, 1u), processors_max), 1u);
     const std::uint32_t cpus = std::max(in.whole("cpus-per-task", 1, processors_max), 1u);

@@ -1,10 +1,10 @@
 #include "adapters/operator_api/agent/container_input.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "adapters/operator_api/api_request.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -47,10 +47,8 @@ std::string ContainerInput::take_calls(std::vector<Call>& calls) {
   while (!text.empty() && problem.empty()) {
     const std::size_t digits = text.find('\n');
     if (digits == std::string_view::npos && text.size() <= digits_max) break;
-    std::size_t size = 0;
-    const char* end = text.data() + std::min(digits, text.size());
-    const auto read = std::from_chars(text.data(), end, size);
-    if (read.ec != std::errc() || read.ptr != end || size > record_size_max) {
+    const std::size_t size = to_number<std::size_t>(text.substr(0, digits)).value_or(SIZE_MAX);
+    if (digits == std::string_view::npos || size > record_size_max) {
       return "A record must be its size in decimal, a line break, and its bytes; at most 4 MiB";
     }
     if (text.size() - digits - 1 < size) break;

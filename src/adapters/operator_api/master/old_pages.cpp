@@ -1,7 +1,6 @@
 #include "adapters/operator_api/master/old_pages.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <functional>
 #include <map>
 #include <string_view>
@@ -13,6 +12,7 @@
 #include "adapters/operator_api/master/old_rows.hpp"
 #include "base/task/app_task_id.hpp"
 #include "base/task/spec_rules.hpp"
+#include "base/text/parse.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -26,9 +26,8 @@ std::string parameter(const Parameters& parameters, const std::string& name) {
 
 std::size_t number(const Parameters& parameters, const std::string& name, std::size_t otherwise) {
   const std::string text = parameter(parameters, name);
-  std::size_t value = 0;
-  const auto read = std::from_chars(text.data(), text.data() + text.size(), value);
-  return read.ec == std::errc() && !text.empty() ? value : otherwise;
+  std::string_view rest = text;
+  return take_number<std::size_t>(rest).value_or(otherwise);
 }
 
 void put_agents(JsonWriter& out, const ClusterIndex& cluster, Detail detail,
