@@ -43,8 +43,8 @@ Verdict Filters::judge(const Candidate& candidate, Obstacles ignored) const {
   static constexpr auto chain = std::to_array<std::pair<Obstacle, Filter>>({
       {Obstacle::away, &Filters::is_away},
       {Obstacle::out_of_service, &Filters::is_out_of_service},
-      {Obstacle::size, &Filters::is_too_small},
       {Obstacle::reserved, &Filters::is_reserved},
+      {Obstacle::size, &Filters::is_too_small},
       {Obstacle::feature, &Filters::lacks_feature},
       {Obstacle::spot, &Filters::may_be_reclaimed},
       {Obstacle::executor, &Filters::lacks_executor},
@@ -97,16 +97,16 @@ bool Filters::is_out_of_service(const Candidate& one, Verdict& verdict) const {
   return false;
 }
 
-// With reclaimed capacity, more may be free than the agent has.
-bool Filters::is_too_small(const Candidate& one, Verdict&) const {
-  return !has_room_for(stage_, one.agent.total) && !has_room_now(one);
-}
-
 // A best-effort task may reclaim what anybody leaves idle.
 bool Filters::is_reserved(const Candidate& one, Verdict& verdict) const {
   if (one.agent.reservations.empty() && !uses_only_reserved(stage_)) return false;
   return !is_best_effort(stage_) && !has_room_now(one) &&
          reject_for(why_reservations_exclude(stage_, one.agent), verdict);
+}
+
+// With reclaimed capacity, more may be free than the agent has.
+bool Filters::is_too_small(const Candidate& one, Verdict&) const {
+  return !has_room_for(stage_, one.agent.total) && !has_room_now(one);
 }
 
 bool Filters::lacks_feature(const Candidate& one, Verdict& verdict) const {

@@ -25,8 +25,8 @@ enum class Obstacle : std::uint8_t {
   none,
   away,            // It is not registered.
   out_of_service,  // It is deactivated, draining or drained.
-  size,            // It would be too small even if nothing else ran there.
   reserved,        // Too much of it is reserved for other roles, or too little for this one.
+  size,            // It would be too small even if nothing else ran there.
   feature,         // It does not support a setting of the task.
   spot,            // It is a spot machine, and the task has a volume.
   executor,        // The task's executor does not run there.
@@ -98,8 +98,8 @@ class Filters {
   using Filter = bool (Filters::*)(const Candidate&, Verdict&) const;
   bool is_away(const Candidate&, Verdict&) const;
   bool is_out_of_service(const Candidate&, Verdict&) const;
-  bool is_too_small(const Candidate&, Verdict&) const;
   bool is_reserved(const Candidate&, Verdict&) const;
+  bool is_too_small(const Candidate&, Verdict&) const;
   bool lacks_feature(const Candidate&, Verdict&) const;
   bool may_be_reclaimed(const Candidate&, Verdict&) const;
   bool lacks_executor(const Candidate&, Verdict&) const;
