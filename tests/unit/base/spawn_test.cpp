@@ -78,7 +78,7 @@ TEST_CASE("a child gets a descriptor whose number an earlier one takes", "[base]
 
   CHECK(output_of_child({.arguments = {"readlink", "/proc/self/fd/0", link},
                          .searches_path = true,
-                         .files = std::move(files)}) == "/dev/null\n/dev/zero\n");
+                         .files = files}) == "/dev/null\n/dev/zero\n");
 }
 
 TEST_CASE("a child inherits other descriptors unless they are closed", "[base][spawn]") {
