@@ -134,7 +134,7 @@ std::vector<Finding> StageCheck::examine(const Assumption& assumed) {
   const JobSpec& spec = assumed.job != nullptr ? *assumed.job : job_.spec;
   jobs::StageAgents agents(spec, stage_, executors());
   std::optional<JobRecord> assumed_record;  // A smaller task may have to yield where this does not.
-  if (assumed.job != nullptr) assumed_record.emplace(job_).spec = spec;
+  if (assumed.job != nullptr && ledger_.holds_agents()) assumed_record.emplace(job_).spec = spec;
   agents.filters().respect(ledger_, assumed_record ? *assumed_record : job_, live_.at);
   for (const auto& [id, other] : state_.jobs) {
     if (!is_terminal(other.state)) agents.rules().add_from(other.spec);
