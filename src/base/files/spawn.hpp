@@ -21,7 +21,7 @@ struct Spawn {
 
   enum class Signals : std::uint8_t {
     inherited,
-    unblocked,  // Those that this process ignores stay ignored.
+    unblocked,  // A signal that this process ignores stays ignored.
     reset,      // All are unblocked and have their default actions.
     blocked,
   };

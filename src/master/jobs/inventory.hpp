@@ -1,5 +1,5 @@
-// What the job scheduler knows: which instances wait, what is free, and what is held. All its other
-// parts work on this. Pure.
+// The inventory has the waiting instances, the free resources and the ledger. All other parts of
+// the job scheduler work on it. Pure.
 #pragma once
 
 #include <chrono>

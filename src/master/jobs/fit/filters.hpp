@@ -52,7 +52,7 @@ class Obstacles {
 // Ignoring these asks whether the task would fit if the agent were in service.
 inline constexpr Obstacles of_standing{Obstacle::away, Obstacle::out_of_service};
 
-// What is known of an agent. A filter whose input is null lets it pass.
+// The caller knows this of an agent. A filter whose input is null lets the agent pass.
 struct Candidate {
   const AgentRecord& agent;
   const std::vector<AgentFeature>* features = nullptr;

@@ -56,22 +56,22 @@ struct Holder {
 struct Hold {
   Holder holder{};
 
-  // What is held.
+  // These members name the held agent and resources.
   AgentId agent{};  // Empty: a part of the limits of the account's role.
   Resources wanted{};
   Resources held{};  // The allocator has this part of `wanted` as a charge.
 
-  // For whom.
+  // These members name the role and the task that will use them.
   Account account{};
   StageKey stage{};
   std::uint32_t instance = 0;
   std::shared_ptr<const BookingRecord> booking{};
 
-  // Until when.
+  // These members say when the row ends.
   std::optional<WallTime> needed_at{};  // Tasks that end by then may start there.
   Time until = time_never;
 
-  // Its rank.
+  // These members rank the row against other tasks and rows.
   Importance importance{};           // A task that could preempt this one takes its resources.
   Precedence precedence{};           // Waiting tasks with a higher one come first.
   std::set<std::string> yielding{};  // These roles do not come first by their smaller share.

@@ -160,7 +160,7 @@ void VolumeReservations::update(Allocator& allocator, std::set<AgentId> agents) 
 
 void VolumeReservations::hold(Hold& row, Allocator& allocator) {
   Resources part = common_resources(row.wanted, allocator.available(row.agent));
-  // What comes free where tasks are being preempted goes to the preempting task.
+  // Resources that come free where tasks are being preempted go to the preempting task.
   if (ledger_.has_on(row.agent, HoldKind::preemption)) part = common_resources(part, row.held);
   // Beyond its role's quota, the instance could not start anyway.
   const auto refusal = allocator.refusal_of({jobs_framework(), AgentId(), part, row.account});
